@@ -64,17 +64,17 @@ func TestRequestsFromOtherSitesAreRejected(t *testing.T) {
 		want                              int
 	}{
 		{"by name", "GET", "localhost:2378", "", "", 200},
-		{"by number", "GET", "127.0.0.1", "", "", 200},
+		{"by IPv4", "GET", "127.0.0.1", "", "", 200},
 		{"by IPv6", "GET", "[::1]:2378", "", "", 200},
 		{"a link from another site", "GET", "localhost", "Sec-Fetch-Site", "cross-site", 200},
 		{"DNS rebinding", "GET", "example.com:2378", "", "", 403},
-		{"a name that begins alike", "GET", "localhost.example.com", "", "", 403},
-		{"a name that begins with the number", "GET", "127.0.0.1.example.com", "", "", 403},
+		{"a name that begins with localhost", "GET", "localhost.example.com", "", "", 403},
+		{"a name that begins with the loopback address", "GET", "127.0.0.1.example.com", "", "", 403},
 		{"no Host", "GET", "", "", "", 403},
 		{"a form of another site", "POST", "localhost", "Sec-Fetch-Site", "cross-site", 403},
 		{"a form of another port", "POST", "localhost", "Sec-Fetch-Site", "same-site", 403},
 		{"a form in an old browser", "POST", "localhost", "Origin", "http://example.com", 403},
-		{"a form of its own, for a page that takes none", "POST", "localhost", "Sec-Fetch-Site", "same-origin", 404},
+		{"a same-origin form for a page without forms", "POST", "localhost", "Sec-Fetch-Site", "same-origin", 404},
 	} {
 		request, response := httptest.NewRequest(c.method, "/en/", nil), httptest.NewRecorder()
 		request.Host = c.host
@@ -124,17 +124,23 @@ func TestOnlySourceFilesAreServed(t *testing.T) {
 	const secret = "SECRET"
 	top, pages := smallProject(t, map[string]string{
 		"a/shown.go": "package a", "../outside.md": secret, ".git/notes.md": secret, "a/.hidden.go": secret,
-		"final/deploy/ca.key": secret, "a/token.json": secret, "a/key.pem": secret, "a/token.txt": secret, "a/db": secret, "a/huge.go": strings.Repeat(secret, largestFile/len(secret)+1),
+		"final/deploy/ca.key": secret, "a/token.json": secret, "a/key.pem": secret, "a/token.txt": secret,
+		"a/db": secret, "a/huge.go": strings.Repeat(secret, largestFile/len(secret)+1),
 	})
-	for link, target := range map[string]string{"a/out.md": "../../outside.md", "a/up": "../..", "a/key.md": "key.pem", "a/git": "../.git"} {
+	for link, target := range map[string]string{
+		"a/out.md": "../../outside.md", "a/up": "../..", "a/key.md": "key.pem", "a/git": "../.git",
+	} {
 		if err := os.Symlink(filepath.FromSlash(target), filepath.Join(top, link)); err != nil {
 			t.Log(err) // On Windows, creating a symbolic link requires a privilege.
 		}
 	}
 	for _, path := range []string{
-		"ch02-raft/book/en/9.9.md", "%2e%2e/outside.md", "..%2foutside.md", "a/..%5c..%5coutside.md", "%2f" + url.PathEscape(filepath.Dir(top)) + "/outside.md",
-		".git/", ".git/notes.md", "%2egit/notes.md", "a/.hidden.go", "a/key.pem", "a/key.pem%00.go", "a/token.txt", "a/db", "a/huge.go",
-		"final/deploy/ca.key", "a/token.json", "a/out.md", "a/up/", "a/up/outside.md", "a/key.md", "a/git/", "a/git/notes.md",
+		"ch02-raft/book/en/9.9.md", "%2e%2e/outside.md", "..%2foutside.md", "a/..%5c..%5coutside.md",
+		"%2f" + url.PathEscape(filepath.Dir(top)) + "/outside.md",
+		".git/", ".git/notes.md", "%2egit/notes.md", "a/.hidden.go", "a/key.pem", "a/key.pem%00.go",
+		"a/token.txt", "a/db", "a/huge.go",
+		"final/deploy/ca.key", "a/token.json", "a/out.md", "a/up/", "a/up/outside.md",
+		"a/key.md", "a/git/", "a/git/notes.md",
 	} {
 		response := visit(pages, "/en/"+path)
 		assert.Equal(t, 404, response.Code, path)
@@ -213,7 +219,13 @@ func BenchmarkPage(b *testing.B) {
 			visit(New(Options{Project: thisProject()}), aWalk)
 		}
 	})
-	for _, page := range [][2]string{{"map", "/en/"}, {"walk", aWalk}, {"guide", "/en/final/REFERENCE.md"}, {"source", "/en/ch03-etcdraft/raft/raft.go"}, {"index", "/en/index.json"}} {
+	for _, page := range [][2]string{
+		{"map", "/en/"},
+		{"walk", aWalk},
+		{"guide", "/en/final/REFERENCE.md"},
+		{"source", "/en/ch03-etcdraft/raft/raft.go"},
+		{"index", "/en/index.json"},
+	} {
 		b.Run(page[0], func(b *testing.B) {
 			require.Equal(b, 200, visit(thesePages(), page[1]).Code)
 			for b.Loop() {

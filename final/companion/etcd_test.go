@@ -72,7 +72,9 @@ func TestOnlyTextFromEtcdsModulesIsServed(t *testing.T) {
 		assert.NotRegexp(t, `<(svg|img|h1)`, within(page, `div class="lines"`), file)
 		assert.Contains(t, page, `<div id="L1">`, file)
 	}
-	for _, file := range []string{"v3.3.8/logos/etcd-glyph-color.png", "v3.3.8/%2e%2e/go-semver@v0.2.0/LICENSE", "go.mod"} {
+	for _, file := range []string{
+		"v3.3.8/logos/etcd-glyph-color.png", "v3.3.8/%2e%2e/go-semver@v0.2.0/LICENSE", "go.mod",
+	} {
 		assert.Equal(t, http.StatusNotFound, visit(pages, "/en/etcd/"+file).Code, file)
 	}
 }
@@ -91,6 +93,7 @@ func TestLinksBecomeNotes(t *testing.T) {
 		"It [stops](" + file + "#L9), in [this file](" + file + "), as [documented](https://etcd.io#L1).")
 
 	require.Len(t, notes, 2)
-	assert.Equal(t, []any{"1", 7, "reads ents[0]\n"}, []any{notes[0].Step, notes[0].Line, textOf(string(notes[0].HTML))})
+	assert.Equal(t, []any{"1", 7, "reads ents[0]\n"},
+		[]any{notes[0].Step, notes[0].Line, textOf(string(notes[0].HTML))})
 	assert.Equal(t, []any{"", 9}, []any{notes[1].Step, notes[1].Line})
 }

@@ -18,7 +18,7 @@ func TestAPlantedBugChangesThePicture(t *testing.T) {
 	states := func(scene string) map[string]string {
 		var picture lang.Picture
 		text, err := c.readFrames(scene)
-		require.NoError(t, err, "a cue of the scene with the rule makes its recording")
+		require.NoError(t, err, "a scene is recorded only if a cue refers to it")
 		require.NoError(t, json.Unmarshal(text, &picture))
 		_, err = fs.Stat(embedded, "static/drawings/"+picture.Drawing+".js")
 		require.NoError(t, err)
@@ -32,14 +32,19 @@ func TestAPlantedBugChangesThePicture(t *testing.T) {
 	for _, w := range walks {
 		for _, cue := range w.Cues {
 			if cue.Bug != "" && cue.Paragraph == 0 {
-				require.NotEqual(t, states(w.Chapter + "/" + cue.Script)[cue.Event], states(w.Chapter + "/" + cue.Bug)[cue.Event], "%s:%d", w.File(), cue.Line)
+				withRule := states(w.Chapter + "/" + cue.Script)[cue.Event]
+				withBug := states(w.Chapter + "/" + cue.Bug)[cue.Event]
+				require.NotEqual(t, withRule, withBug, "%s:%d", w.File(), cue.Line)
 			}
 		}
 	}
 }
 
 func TestFramesHaveOneLanguage(t *testing.T) {
-	picture, err := json.Marshal(map[string]any{"a": lang.Text{EN: `say "}"`, ZH: "記錄"}, "b": []lang.Text{{EN: "key", ZH: "鍵"}}})
+	picture, err := json.Marshal(map[string]any{
+		"a": lang.Text{EN: `say "}"`, ZH: "記錄"},
+		"b": []lang.Text{{EN: "key", ZH: "鍵"}},
+	})
 	require.NoError(t, err)
 	require.JSONEq(t, `{"a": "say \"}\"", "b": ["key"]}`, string(translate(picture, lang.English)))
 	require.JSONEq(t, `{"a": "记录", "b": ["键"]}`, string(translate(picture, lang.Simplified)))

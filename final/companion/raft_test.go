@@ -49,7 +49,8 @@ func TestEveryCueIsPlayed(t *testing.T) {
 		}
 		for _, l := range []lang.Language{lang.English, lang.Traditional}[:min(len(w.Cues), 2)] {
 			page := visit(thesePages(), "/"+l.String()+"/"+w.FileIn(l)).Body.String()
-			require.Equal(t, len(w.Cues), strings.Count(page, `<a class="cue"`), "%s lacks a cue, or a stop lacks the lines of its cue", w.FileIn(l))
+			require.Equal(t, len(w.Cues), strings.Count(page, `<a class="cue"`),
+				"%s lacks a cue, or a stop lacks the lines of its cue", w.FileIn(l))
 		}
 	}
 }
@@ -75,17 +76,24 @@ func TestFigure8HasItsDecisiveMoment(t *testing.T) {
 	step, _ := strconv.Atoi(cue[1])
 	moment := fetch(t, "scene=figure8").Steps[step]
 	require.Equal(t, "Leaders 4 old term", moment.Rule.Name)
-	require.Subset(t, moment.Rule.Values, map[string]string{"p.matchIndex": "matchIndex = [3 2 2 0 0]", "s.log.term(n)": "term = 1", "s.currentTerm": "currentTerm = 3"})
+	require.Subset(t, moment.Rule.Values, map[string]string{
+		"p.matchIndex":  "matchIndex = [3 2 2 0 0]",
+		"s.log.term(n)": "term = 1",
+		"s.currentTerm": "currentTerm = 3",
+	})
 	nodes := moment.Nodes
 	require.Equal(t, "leader", nodes[0].Role)
-	require.Equal(t, []uint64{2, 2, 1}, []uint64{nodes[1].Match, nodes[2].Match, nodes[0].Commit}, "S1 knows of a majority, and has not committed")
+	require.Equal(t, []uint64{2, 2, 1}, []uint64{nodes[1].Match, nodes[2].Match, nodes[0].Commit},
+		"S1 knows of a majority, and has not committed")
 }
 
 func TestWithoutItsRuleEachWalkEndsInABrokenInvariant(t *testing.T) {
 	walks, err := walk.Read(thisProject(), lang.English)
 	require.NoError(t, err)
 	for _, w := range walks {
-		at := slices.IndexFunc(w.Runs, func(r walk.Run) bool { return w.SectionAt(r.Line).Kind == walk.Without && r.Planted() != "" })
+		at := slices.IndexFunc(w.Runs, func(r walk.Run) bool {
+			return w.SectionAt(r.Line).Kind == walk.Without && r.Planted() != ""
+		})
 		if w.Chapter == "ch02-raft" && at >= 0 {
 			page := visit(thesePages(), "/en/"+w.File()).Body.String()
 			require.Contains(t, page, `class="now cut"`, w.File())
@@ -99,8 +107,13 @@ func TestWithoutItsRuleEachWalkEndsInABrokenInvariant(t *testing.T) {
 }
 
 func TestEachRefusalIsSeenInAScene(t *testing.T) {
-	for scene, rule := range map[string]string{"election-2": "RequestVote receiver 2 voted", "election-3": "RequestVote receiver 2 old log", "prevote-3": "PreVote 2 refused"} {
-		require.True(t, slices.ContainsFunc(fetch(t, "scene="+scene).Steps, func(s record.Step) bool { return s.Rule != nil && s.Rule.Name == rule }), rule)
+	for scene, rule := range map[string]string{
+		"election-2": "RequestVote receiver 2 voted",
+		"election-3": "RequestVote receiver 2 old log",
+		"prevote-3":  "PreVote 2 refused",
+	} {
+		firesRule := func(s record.Step) bool { return s.Rule != nil && s.Rule.Name == rule }
+		require.True(t, slices.ContainsFunc(fetch(t, "scene="+scene).Steps, firesRule), rule)
 	}
 }
 
@@ -137,7 +150,8 @@ func TestBothEnginesSurviveTheCrashOfTheirLeader(t *testing.T) {
 				return run.Steps[len(run.Steps)-1]
 			}
 			act("propose %d x=7")
-			require.True(t, slices.ContainsFunc(run.Messages[len(run.Messages)/2:], func(m record.Message) bool { return m.Reply }), query)
+			isReply := func(m record.Message) bool { return m.Reply }
+			require.True(t, slices.ContainsFunc(run.Messages[len(run.Messages)/2:], isReply), query)
 			act("crash %d")
 			end := act("read %d x")
 			require.Equal(t, "get x", end.Requests[1].Command, query)

@@ -61,13 +61,15 @@ func TestEveryWalkHasItsStopsAndTheirCode(t *testing.T) {
 			}
 			assert.NotEmpty(t, within(page, `section id="think"`), w.File())
 			assert.Contains(t, within(page, `section id="try"`), w.Runs[0].Command, w.File())
-			assert.Contains(t, within(page, `section id="intro"`), `href="#stop`, "the questions of %s lead to stops", w.File())
+			assert.Contains(t, within(page, `section id="intro"`), `href="#stop`,
+				"the questions of %s lead to stops", w.File())
 			assert.NotContains(t, page, "language-go", "%s has code twice", w.File())
 			for i, stop := range w.Stops {
 				section := within(page, fmt.Sprintf(`section id="stop%d"`, i+1))
 				_, code, _ := strings.Cut(section, `class="lines"`)
 				code, _, _ = strings.Cut(code, "</div></div>")
-				assert.Contains(t, code, stop.Symbol[strings.LastIndex(stop.Symbol, ".")+1:], "%s, stop %d", w.File(), i+1)
+				name := stop.Symbol[strings.LastIndex(stop.Symbol, ".")+1:]
+				assert.Contains(t, code, name, "%s, stop %d", w.File(), i+1)
 				assert.Contains(t, section, "<p>", "%s, stop %d", w.File(), i+1)
 			}
 		}
@@ -105,7 +107,8 @@ func TestEveryLinkLeadsToAPage(t *testing.T) {
 			}
 		}
 		if target.Fragment != "" {
-			assert.Equal(t, 1, ids[target.Path][target.Fragment], "how often %s has #%s, for %s", target.Path, target.Fragment, todo[0].from)
+			assert.Equal(t, 1, ids[target.Path][target.Fragment],
+				"%s must have the ID %s exactly once, because %s links to it", target.Path, target.Fragment, todo[0].from)
 		}
 	}
 	assert.Greater(t, len(ids), 1000)
@@ -134,10 +137,15 @@ func TestAWalkStillRendersAfterItsFilesChange(t *testing.T) {
 	text, err := fs.ReadFile(thisProject(), file)
 	require.NoError(t, err)
 
-	_, pages := smallProject(t, map[string]string{file: string(text), "ch02-raft/paper/replicate.go": "package paper\nfunc (s *Server) Propose() { rewritten() }"})
+	_, pages := smallProject(t, map[string]string{
+		file:                           string(text),
+		"ch02-raft/paper/replicate.go": "package paper\nfunc (s *Server) Propose() { rewritten() }",
+	})
 	page := visit(pages, "/en/"+file).Body.String()
-	assert.Contains(t, within(page, `section id="stop1"`), "rewritten()", "code without the lines that the walk names is shown whole")
-	assert.Contains(t, within(page, `section id="stop2"`), "sendAppend(p *peer)", "for code that is gone, the walk has its excerpt")
+	assert.Contains(t, within(page, `section id="stop1"`), "rewritten()",
+		"code without the lines that the walk names is shown whole")
+	assert.Contains(t, within(page, `section id="stop2"`), "sendAppend(p *peer)",
+		"for code that is gone, the walk has its excerpt")
 
 	_, pages = smallProject(t, map[string]string{file: "# Half a walk\n\n## 1."})
 	assert.Contains(t, visit(pages, "/en/"+file).Body.String(), "Half a walk</h1>")
@@ -169,7 +177,10 @@ func TestCommandsAreToldApartFromOutput(t *testing.T) {
 }
 
 func FuzzHighlightKeepsTheText(f *testing.F) {
-	for _, source := range []string{"func f() {} // <b>", "/* a\r\n<b> */ if", "`a\nif`", "\ufeffvar\x00\xff /* open", "x /* a\n */\n//line f:9\ngo"} {
+	for _, source := range []string{
+		"func f() {} // <b>", "/* a\r\n<b> */ if", "`a\nif`", "\ufeffvar\x00\xff /* open",
+		"x /* a\n */\n//line f:9\ngo",
+	} {
 		f.Add(source)
 	}
 	f.Fuzz(func(t *testing.T, source string) {

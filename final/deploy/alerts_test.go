@@ -41,7 +41,8 @@ func TestEveryQueryOfTheDashboardHasData(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	verdict := make(chan storm.Verdict, 1)
 	go func() {
-		verdict <- storm.Run(ctx, storm.Processes(c), storm.Config{For: time.Hour, Seed: 1, Faults: storm.Faults, Clients: storm.ClientNames})
+		config := storm.Config{For: time.Hour, Seed: 1, Faults: storm.Faults, Clients: storm.ClientNames}
+		verdict <- storm.Run(ctx, storm.Processes(c), config)
 	}()
 	defer func() { stop(); require.Empty(t, (<-verdict).Violations) }()
 	p := startPrometheus(t, c.Endpoints())
@@ -67,8 +68,11 @@ func TestAlertsFire(t *testing.T) {
 	try := func(command ...string) { _, _, _ = runOnce(command) }
 	all := "--endpoints=" + strings.Join(c.Endpoints(), ",")
 
-	turn := 0
-	fires("EtcdLeaderChanges", func() { turn++; try("etcdctl", all, "move-leader", c.Members()[turn%3].ID.String()) })
+	transfers := 0
+	fires("EtcdLeaderChanges", func() {
+		transfers++
+		try("etcdctl", all, "move-leader", c.Members()[transfers%3].ID.String())
+	})
 
 	secure := "https://" + unusedAddress(t)
 	m1.Stop()
@@ -104,7 +108,11 @@ func TestAlertsFire(t *testing.T) {
 
 func startMembers(t *testing.T, flags ...string) *localcluster.Cluster {
 	etcd := []string{filepath.Join(staticPrograms(t), "etcd")}
-	c, err := localcluster.Start(localcluster.Config{Dir: t.TempDir(), Commands: [][]string{etcd, etcd, etcd}, Flags: flags})
+	c, err := localcluster.Start(localcluster.Config{
+		Dir:      t.TempDir(),
+		Commands: [][]string{etcd, etcd, etcd},
+		Flags:    flags,
+	})
 	require.NoError(t, err)
 	t.Cleanup(c.Close)
 	return c

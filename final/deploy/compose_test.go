@@ -52,7 +52,8 @@ func TestComposeMembers(t *testing.T) {
 	}
 	awaitAll := func() {
 		for _, name := range members {
-			eventuallySucceeds(t, p.command(append([]string{"exec", name}, file.Services[name].Healthcheck.Test[1:]...)...))
+			healthCheck := file.Services[name].Healthcheck.Test[1:]
+			eventuallySucceeds(t, p.command(append([]string{"exec", name}, healthCheck...)...))
 			require.Contains(t, p.awaitGet(name, "2381/metrics"), "\netcd_server_has_leader 1\n")
 		}
 	}

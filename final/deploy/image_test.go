@@ -28,23 +28,27 @@ func TestTheImage(t *testing.T) {
 	eventuallySucceeds(t, p.command("exec", "alone", "etcdctl", "put", "k", "v"))
 	require.Contains(t, p.do("top", "alone", "huser"), "65532")
 	if _, err := os.Stat("../../.git/HEAD"); err == nil { // in a git worktree the go command records no commit
-		require.Contains(t, p.do("exec", "alone", "etcd", "--version"), "Git SHA: "+outputOf(t, "git", "rev-parse", "HEAD")[:9])
+		require.Contains(t, p.do("exec", "alone", "etcd", "--version"),
+			"Git SHA: "+outputOf(t, "git", "rev-parse", "HEAD")[:9])
 	}
 	p.do("stop", "alone")
-	require.NotEqual(t, "137", p.do("inspect", "--format={{.State.ExitCode}}", "alone"), "SIGTERM ends process 1, without SIGKILL")
+	require.NotEqual(t, "137", p.do("inspect", "--format={{.State.ExitCode}}", "alone"),
+		"process 1 must exit on SIGTERM, so that SIGKILL is not needed")
 }
 
 // The unit refers to programs in /usr/local/bin, so the test mounts them there in a separate mount
 // namespace.
 func TestSystemdAcceptsTheUnit(t *testing.T) {
 	const verify = `mount --bind "$0" /usr/local/bin && systemd-analyze verify ./etcd.service 2>&1`
-	require.Empty(t, outputOf(t, "unshare", "--mount", "sh", "-c", verify, staticPrograms(t)), "a misspelled key is only a warning")
+	require.Empty(t, outputOf(t, "unshare", "--mount", "sh", "-c", verify, staticPrograms(t)),
+		"the output must be empty, because a misspelled key causes only a warning")
 }
 
 // staticPrograms builds etcd and etcdctl as the Dockerfile says, and returns their folder.
 func staticPrograms(t *testing.T) string {
 	dir := t.TempDir()
-	outputOf(t, "env", "CGO_ENABLED=0", "go", "build", "-buildvcs=true", "-trimpath", "-ldflags=-s", "-o", dir, "../cmd/etcd", "../cmd/etcdctl")
+	outputOf(t, "env", "CGO_ENABLED=0", "go", "build", "-buildvcs=true", "-trimpath", "-ldflags=-s",
+		"-o", dir, "../cmd/etcd", "../cmd/etcdctl")
 	return dir
 }
 
@@ -77,9 +81,13 @@ func newPodman(t *testing.T) podman {
 
 // command returns a command line that works without systemd and overlayfs, and with both versions of cgroups.
 func (p podman) command(args ...string) []string {
-	return append([]string{"podman", "--runtime=runc", "--storage-driver=vfs", "--cgroup-manager=cgroupfs", "--events-backend=none",
-		"--root=" + filepath.Join(p.dir, "root"), "--runroot=" + filepath.Join(p.dir, "run"), "--tmpdir=" + filepath.Join(p.dir, "tmp"),
-		"--network-config-dir=" + filepath.Join(p.dir, "net")}, args...)
+	return append([]string{
+		"podman", "--runtime=runc", "--storage-driver=vfs", "--cgroup-manager=cgroupfs", "--events-backend=none",
+		"--root=" + filepath.Join(p.dir, "root"),
+		"--runroot=" + filepath.Join(p.dir, "run"),
+		"--tmpdir=" + filepath.Join(p.dir, "tmp"),
+		"--network-config-dir=" + filepath.Join(p.dir, "net"),
+	}, args...)
 }
 
 func (p podman) do(args ...string) string {
@@ -99,7 +107,8 @@ func (p podman) logs(name string) string {
 func (p podman) start(name string, args ...string) {
 	p.t.Helper()
 	p.do(append([]string{"run", "--detach", "--name=" + name, "--network=members", "--cap-drop=all", "--read-only",
-		"--read-only-tmpfs=false", "--ulimit=nofile=4096", "--ulimit=nproc=4096", "--dns-opt=timeout:1", "--dns-opt=attempts:5"}, args...)...)
+		"--read-only-tmpfs=false", "--ulimit=nofile=4096", "--ulimit=nproc=4096",
+		"--dns-opt=timeout:1", "--dns-opt=attempts:5"}, args...)...)
 }
 
 // awaitGet sends GET requests to a container, as a kubelet or Prometheus does, until one succeeds.

@@ -263,7 +263,8 @@ func (k *kubelet) startContainer(p pod, c container) {
 		args = append(args, fmt.Sprintf("--user=%d:%d", user, p.Spec.SecurityContext.FSGroup))
 	}
 	for _, from := range c.EnvFrom { // in podman, too, a later variable overrides an earlier one
-		for key, value := range get[struct{ Data map[string]string }](k.api, "configmaps/"+from.ConfigMapRef.Name).Data {
+		configMap := get[struct{ Data map[string]string }](k.api, "configmaps/"+from.ConfigMapRef.Name)
+		for key, value := range configMap.Data {
 			args = append(args, "--env="+key+"="+value)
 		}
 	}

@@ -256,14 +256,16 @@ func newRunbook(t *testing.T) *runbook {
 		r.sh(n, fmt.Sprintf("ip address add 10.0.0.%d/24 dev eth0 && ip link set eth0 up", n))
 	}
 	programs := staticPrograms(t)
-	outputOf(t, "cp", programs+"/etcd", programs+"/etcdctl", "etcd.service", "etcd.yml", r.proc(ownMachine)+"/root/root")
+	outputOf(t, "cp", programs+"/etcd", programs+"/etcdctl", "etcd.service", "etcd.yml",
+		r.proc(ownMachine)+"/root/root")
 	return r
 }
 
 func (r *runbook) proc(n int) string { return filepath.Join(r.hosts, fmt.Sprint("10.0.0.", n)) }
 
 func (r *runbook) boot(n int) {
-	host := testenv.Command(context.Background(), "unshare", "--net", "--mount", "--pid", "--fork", "testdata/host/boot")
+	host := testenv.Command(context.Background(),
+		"unshare", "--net", "--mount", "--pid", "--fork", "testdata/host/boot")
 	host.Stderr = os.Stderr
 	power, _ := host.StdinPipe() // if these fail, Start fails too
 	console, _ := host.StdoutPipe()

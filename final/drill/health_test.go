@@ -21,7 +21,13 @@ func healthyCluster() observation {
 	for i, name := range []string{"m1", "m2", "m3"} {
 		header := &pb.ResponseHeader{ClusterId: 7, MemberId: uint64(i + 1)}
 		status := &clientv3.StatusResponse{Header: header, Leader: 1, DbSize: 80}
-		o.members = append(o.members, memberView{name: name, status: status, size: 3, quota: 100, data: maps.Clone(data)})
+		o.members = append(o.members, memberView{
+			name:   name,
+			status: status,
+			size:   3,
+			quota:  100,
+			data:   maps.Clone(data),
+		})
 	}
 	return o
 }

@@ -29,7 +29,8 @@ func newWeb(t *testing.T) web {
 // API, or a token for the v3 API.
 func (w web) send(user, request, body string) *http.Response {
 	method, path, _ := strings.Cut(request, " ")
-	r, err := http.NewRequestWithContext(w.t.Context(), method, "http://"+w.Clients[0].Addr().String()+path, strings.NewReader(body))
+	target := "http://" + w.Clients[0].Addr().String() + path
+	r, err := http.NewRequestWithContext(w.t.Context(), method, target, strings.NewReader(body))
 	require.NoError(w.t, err)
 	r.Header.Set("Content-Type", "application/json")
 	if name, password, ok := strings.Cut(user, ":"); ok {
@@ -44,7 +45,7 @@ func (w web) send(user, request, body string) *http.Response {
 }
 
 // expect is like send, but checks the status of the response and returns its body.
-func (w web) gets(status int, user, request, body string) []byte {
+func (w web) expect(status int, user, request, body string) []byte {
 	w.t.Helper()
 	resp := w.send(user, request, body)
 	text, err := io.ReadAll(resp.Body)
@@ -55,13 +56,14 @@ func (w web) gets(status int, user, request, body string) []byte {
 
 // enableV3 switches authentication of the v3 API on, and returns the tokens of root and another user.
 func (w web) enableV3() (root, other string) {
-	w.gets(200, "", "POST /v3/auth/user/add", `{"name":"root","password":"p"}`)
-	w.gets(200, "", "POST /v3/auth/user/add", `{"name":"al","password":"p"}`)
-	w.gets(200, "", "POST /v3/auth/user/grant", `{"user":"root","role":"root"}`)
-	w.gets(200, "", "POST /v3/auth/enable", `{}`)
+	w.expect(200, "", "POST /v3/auth/user/add", `{"name":"root","password":"p"}`)
+	w.expect(200, "", "POST /v3/auth/user/add", `{"name":"al","password":"p"}`)
+	w.expect(200, "", "POST /v3/auth/user/grant", `{"user":"root","role":"root"}`)
+	w.expect(200, "", "POST /v3/auth/enable", `{}`)
 	token := func(name string) string {
 		var resp struct{ Token string }
-		require.NoError(w.t, json.Unmarshal(w.gets(200, "", "POST /v3/auth/authenticate", `{"name":"`+name+`","password":"p"}`), &resp))
+		body := w.expect(200, "", "POST /v3/auth/authenticate", `{"name":"`+name+`","password":"p"}`)
+		require.NoError(w.t, json.Unmarshal(body, &resp))
 		return resp.Token
 	}
 	return token("root"), token("al")
@@ -70,11 +72,11 @@ func (w web) enableV3() (root, other string) {
 // enableV2 enables authentication for the v2 API. It creates the users root and al, both with the
 // password "p". The user al may read /k.
 func (w web) enableV2() {
-	w.gets(201, "", "PUT /v2/auth/users/root", `{"user":"root","password":"p"}`)
-	w.gets(201, "", "PUT /v2/auth/roles/guest", `{"role":"guest"}`)
-	w.gets(201, "", "PUT /v2/auth/roles/reader", `{"role":"reader","permissions":{"kv":{"read":["/k"]}}}`)
-	w.gets(200, "", "PUT /v2/auth/users/al", `{"user":"al","password":"p","roles":["reader"]}`)
-	w.gets(200, "", "PUT /v2/auth/enable", "")
+	w.expect(201, "", "PUT /v2/auth/users/root", `{"user":"root","password":"p"}`)
+	w.expect(201, "", "PUT /v2/auth/roles/guest", `{"role":"guest"}`)
+	w.expect(201, "", "PUT /v2/auth/roles/reader", `{"role":"reader","permissions":{"kv":{"read":["/k"]}}}`)
+	w.expect(200, "", "PUT /v2/auth/users/al", `{"user":"al","password":"p","roles":["reader"]}`)
+	w.expect(200, "", "PUT /v2/auth/enable", "")
 }
 
 // Changing the membership must be restricted, because a new member receives all keys and all password
@@ -83,29 +85,31 @@ func TestOnlyRootChangesTheMembersThroughAnyAPI(t *testing.T) {
 	w := newWeb(t)
 	root, other := w.enableV3()
 	const urls, learner = `{"peerURLs":["http://127.0.0.1:1"]}`, `{"peerURLs":["http://127.0.0.1:1"],"isLearner":true}`
-	for _, request := range []string{"PUT /v2/members/" + w.Server.ID().String(), "DELETE /v2/members/1", "POST /v2/members"} {
-		require.Contains(t, string(w.gets(401, "", request, urls)), "as root")
+	for _, request := range []string{
+		"PUT /v2/members/" + w.Server.ID().String(), "DELETE /v2/members/1", "POST /v2/members",
+	} {
+		require.Contains(t, string(w.expect(401, "", request, urls)), "as root")
 	}
 	for _, change := range []string{"add", "update", "remove", "promote"} {
-		w.gets(403, other, "POST /v3/cluster/member/"+change, learner)
+		w.expect(403, other, "POST /v3/cluster/member/"+change, learner)
 	}
 	require.Len(t, w.Server.Cluster().Members(), 1)
-	w.gets(200, root, "POST /v3/cluster/member/add", learner)
+	w.expect(200, root, "POST /v3/cluster/member/add", learner)
 }
 
 func TestOnlyRootChangesTheLogLevel(t *testing.T) {
 	w := newWeb(t)
 	const request, body = "PUT /config/local/log", `{"Level":"ERROR"}`
-	w.gets(204, "", request, body)
+	w.expect(204, "", request, body)
 	w.enableV2()
-	w.gets(401, "", request, body)
-	w.gets(401, "al:p", request, body)
-	w.gets(204, "root:p", request, body)
+	w.expect(401, "", request, body)
+	w.expect(401, "al:p", request, body)
+	w.expect(204, "root:p", request, body)
 	root, other := w.enableV3()
-	w.gets(401, "", request, body)
-	w.gets(401, "root:p", request, body)
-	w.gets(401, other, request, body)
-	w.gets(204, root, request, body)
+	w.expect(401, "", request, body)
+	w.expect(401, "root:p", request, body)
+	w.expect(401, other, request, body)
+	w.expect(204, root, request, body)
 }
 
 func TestAV2WatchEndsWithItsPermission(t *testing.T) {
@@ -113,13 +117,13 @@ func TestAV2WatchEndsWithItsPermission(t *testing.T) {
 	before := w.send("", "GET /v2/keys/k?wait=true", "")
 	w.enableV2()
 	stream := bufio.NewReader(w.send("al:p", "GET /v2/keys/k?wait=true&stream=true", "").Body)
-	w.gets(201, "root:p", "PUT /v2/keys/k?value=public", "")
+	w.expect(201, "root:p", "PUT /v2/keys/k?value=public", "")
 	event, err := stream.ReadString('\n')
 	require.NoError(t, err)
 	require.Contains(t, event, "public")
 
-	w.gets(200, "root:p", "PUT /v2/auth/users/al", `{"user":"al","revoke":["reader"]}`)
-	w.gets(200, "root:p", "PUT /v2/keys/k?value=secret", "")
+	w.expect(200, "root:p", "PUT /v2/auth/users/al", `{"user":"al","revoke":["reader"]}`)
+	w.expect(200, "root:p", "PUT /v2/keys/k?value=secret", "")
 	event, err = stream.ReadString('\n')
 	require.Empty(t, event)
 	require.Equal(t, io.EOF, err)

@@ -62,32 +62,54 @@ func TestValidateNamesTheMistake(t *testing.T) {
 		want    string
 	}{
 		{"no client listener", func(c *Config) { c.ListenClientUrls = nil }, "--listen-client-urls: no URL is given"},
-		{"half a version", func(c *Config) { c.EmulatedEtcdVersion = "3.6" }, `--emulated-etcd-version: version "3.6": want`},
-		{"no advertised URL", func(c *Config) { c.AdvertiseClientUrls = nil }, "--advertise-client-urls: no URL is given"},
-		{"listening on a name", func(c *Config) { c.ListenPeerUrls = mustURLs("http://foo:2380") }, "--listen-peer-urls: expected IP in URL for binding (http://foo:2380)"},
-		{"peers cannot find a path", func(c *Config) { c.AdvertisePeerUrls = mustURLs("unix:///tmp/x") }, `--initial-advertise-peer-urls: URL address does not have the form "host:port": unix:///tmp/x`},
-		{"nor can this member", func(c *Config) { c.InitialCluster = "default=unix:///tmp/x" }, `member "default": URL address does not have the form "host:port": unix:///tmp/x`},
-		{"no certificate", func(c *Config) { c.ListenClientUrls = mustURLs("https://127.0.0.1:2379") }, "--listen-client-urls: https://127.0.0.1:2379 needs a certificate: give --cert-file and --key-file, or --auto-tls"},
-		{"no certificate for peers", func(c *Config) { c.ListenPeerUrls, c.ClientAutoTLS = mustURLs("https://127.0.0.1:2380"), true }, "--listen-peer-urls: https://127.0.0.1:2380 needs a certificate: give --peer-cert-file and --peer-key-file, or --peer-auto-tls"},
-		{"half a certificate", func(c *Config) { c.ClientTLSInfo.KeyFile = "k" }, `--cert-file and --key-file go together: got "" and "k"`},
-		{"two names allowed", func(c *Config) { c.PeerTLSInfo.AllowedCN, c.PeerTLSInfo.AllowedHostname = "a", "b" }, "cannot be used together"},
-		{"certificates without TLS", func(c *Config) { c.PeerTLSInfo.ClientCertAuth = true }, "--peer-client-cert-auth has no effect without TLS: remove it, or begin --listen-peer-urls with https"},
-		{"a name without TLS", func(c *Config) { c.ClientTLSInfo.AllowedHostname = "a" }, "--client-cert-allowed-hostname has no effect without TLS"},
+		{"an incomplete version", func(c *Config) { c.EmulatedEtcdVersion = "3.6" },
+			`--emulated-etcd-version: version "3.6": want`},
+		{"no advertised URL", func(c *Config) { c.AdvertiseClientUrls = nil },
+			"--advertise-client-urls: no URL is given"},
+		{"listening on a name", func(c *Config) { c.ListenPeerUrls = mustURLs("http://foo:2380") },
+			"--listen-peer-urls: expected IP in URL for binding (http://foo:2380)"},
+		{"a socket file as the advertised peer URL", func(c *Config) { c.AdvertisePeerUrls = mustURLs("unix:///tmp/x") },
+			`--initial-advertise-peer-urls: URL address does not have the form "host:port": unix:///tmp/x`},
+		{"a socket file in the initial cluster", func(c *Config) { c.InitialCluster = "default=unix:///tmp/x" },
+			`member "default": URL address does not have the form "host:port": unix:///tmp/x`},
+		{"no certificate", func(c *Config) { c.ListenClientUrls = mustURLs("https://127.0.0.1:2379") },
+			"--listen-client-urls: https://127.0.0.1:2379 needs a certificate: give --cert-file and --key-file, or --auto-tls"},
+		{"no certificate for peers", func(c *Config) {
+			c.ListenPeerUrls, c.ClientAutoTLS = mustURLs("https://127.0.0.1:2380"), true
+		},
+			"--listen-peer-urls: https://127.0.0.1:2380 needs a certificate: give --peer-cert-file and --peer-key-file, or --peer-auto-tls"},
+		{"a key without a certificate", func(c *Config) { c.ClientTLSInfo.KeyFile = "k" },
+			`--cert-file and --key-file go together: got "" and "k"`},
+		{"two names allowed", func(c *Config) { c.PeerTLSInfo.AllowedCN, c.PeerTLSInfo.AllowedHostname = "a", "b" },
+			"cannot be used together"},
+		{"certificates without TLS", func(c *Config) { c.PeerTLSInfo.ClientCertAuth = true },
+			"--peer-client-cert-auth has no effect without TLS: remove it, or begin --listen-peer-urls with https"},
+		{"a name without TLS", func(c *Config) { c.ClientTLSInfo.AllowedHostname = "a" },
+			"--client-cert-allowed-hostname has no effect without TLS"},
 		{"a revocation list without a CA", func(c *Config) {
 			c.ListenClientUrls, c.ClientAutoTLS, c.ClientTLSInfo.CRLFile = mustURLs("https://127.0.0.1:2379"), true, "r"
 		}, "--client-crl-file has no effect without a CA: remove it, or give --trusted-ca-file"},
-		{"cipher suite", func(c *Config) { c.CipherSuites = []string{"ROT13"} }, `--cipher-suites: unexpected TLS cipher suite "ROT13"`},
-		{"no year", func(c *Config) { c.SelfSignedCertValidity, c.PeerAutoTLS = 0, true }, "--self-signed-cert-validity must be at least one year"},
+		{"cipher suite", func(c *Config) { c.CipherSuites = []string{"ROT13"} },
+			`--cipher-suites: unexpected TLS cipher suite "ROT13"`},
+		{"a validity of zero years", func(c *Config) { c.SelfSignedCertValidity, c.PeerAutoTLS = 0, true },
+			"--self-signed-cert-validity must be at least one year"},
 		{"no tick", func(c *Config) { c.TickMs = 0 }, "--heartbeat-interval must be >0 (set to 0ms)"},
 		{"no election", func(c *Config) { c.ElectionMs = 0 }, "--election-timeout must be >0 (set to 0ms)"},
-		{"election too close to heartbeat", func(c *Config) { c.ElectionMs = 499 }, "--election-timeout[499ms] should be at least as 5 times as --heartbeat-interval[100ms]"},
-		{"election too long", func(c *Config) { c.ElectionMs = 50_001 }, "--election-timeout[50001ms] is too long, and should be set less than 50000ms"},
+		{"election too close to heartbeat", func(c *Config) { c.ElectionMs = 499 },
+			"--election-timeout[499ms] should be at least as 5 times as --heartbeat-interval[100ms]"},
+		{"election too long", func(c *Config) { c.ElectionMs = 50_001 },
+			"--election-timeout[50001ms] is too long, and should be set less than 50000ms"},
 		{"no ops", func(c *Config) { c.MaxTxnOps = 0 }, "--max-txn-ops must be >0"},
 		{"no bytes", func(c *Config) { c.MaxRequestBytes = 0 }, "--max-request-bytes must be >0"},
-		{"freelist", func(c *Config) { c.BackendFreelistType = "tree" }, `--backend-bbolt-freelist-type "tree" is neither array nor map`},
-		{"cluster state", func(c *Config) { c.ClusterState = "old" }, `--initial-cluster-state "old" is neither new nor existing`},
-		{"persistent checkpoints without checkpoints", func(c *Config) { c.ExperimentalEnableLeaseCheckpointPersist = true }, "setting experimental-enable-lease-checkpoint-persist requires experimental-enable-lease-checkpoint"},
-		{"cluster without URL", func(c *Config) { c.InitialCluster = "default" }, `member "default": URL scheme must be http, https, unix, or unixs:`},
+		{"freelist", func(c *Config) { c.BackendFreelistType = "tree" },
+			`--backend-bbolt-freelist-type "tree" is neither array nor map`},
+		{"cluster state", func(c *Config) { c.ClusterState = "old" },
+			`--initial-cluster-state "old" is neither new nor existing`},
+		{"persistent checkpoints without checkpoints", func(c *Config) {
+			c.ExperimentalEnableLeaseCheckpointPersist = true
+		}, "setting experimental-enable-lease-checkpoint-persist requires experimental-enable-lease-checkpoint"},
+		{"cluster without URL", func(c *Config) { c.InitialCluster = "default" },
+			`member "default": URL scheme must be http, https, unix, or unixs:`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			cfg := NewConfig()
@@ -131,10 +153,18 @@ func TestPortsWithTLSAndWithout(t *testing.T) {
 		once  string
 		mixed map[string]bool
 	}{
-		"http://127.0.0.1:1,https://127.0.0.1:1":                    {"http://127.0.0.1:1", map[string]bool{"127.0.0.1:1": true}},
-		"http://127.0.0.1:1,https://127.0.0.1:2":                    {"http://127.0.0.1:1,https://127.0.0.1:2", map[string]bool{}},
-		"http://127.0.0.1:0,https://127.0.0.1:0":                    {"http://127.0.0.1:0,https://127.0.0.1:0", map[string]bool{}},
-		"http://127.0.0.1:1,https://127.0.0.1:1,http://127.0.0.2:1": {"http://127.0.0.1:1,http://127.0.0.2:1", map[string]bool{"127.0.0.1:1": true}},
+		"http://127.0.0.1:1,https://127.0.0.1:1": {
+			"http://127.0.0.1:1", map[string]bool{"127.0.0.1:1": true},
+		},
+		"http://127.0.0.1:1,https://127.0.0.1:2": {
+			"http://127.0.0.1:1,https://127.0.0.1:2", map[string]bool{},
+		},
+		"http://127.0.0.1:0,https://127.0.0.1:0": {
+			"http://127.0.0.1:0,https://127.0.0.1:0", map[string]bool{},
+		},
+		"http://127.0.0.1:1,https://127.0.0.1:1,http://127.0.0.2:1": {
+			"http://127.0.0.1:1,http://127.0.0.2:1", map[string]bool{"127.0.0.1:1": true},
+		},
 	} {
 		once, mixed := ports(mustURLs(given))
 		require.ElementsMatch(t, urlStrings(mustURLs(want.once)), urlStrings(once), given)

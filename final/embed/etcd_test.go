@@ -100,7 +100,8 @@ func (c *client) get(t *testing.T, key string) string {
 }
 
 func putOp(key, value string) *pb.RequestOp {
-	return &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: []byte(key), Value: []byte(value)}}}
+	put := &pb.PutRequest{Key: []byte(key), Value: []byte(value)}
+	return &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: put}}
 }
 
 func TestAClientWritesAndReads(t *testing.T) {
@@ -109,7 +110,8 @@ func TestAClientWritesAndReads(t *testing.T) {
 	ctx := within(t)
 
 	first := c.put(t, "a", "1")
-	require.Equal(t, uint64(0x8e9e05c52164694d), first.Header.MemberId, "the ID of a member named default at the default peer URL")
+	require.Equal(t, uint64(0x8e9e05c52164694d), first.Header.MemberId,
+		"the ID of a member named default at the default peer URL")
 	require.Equal(t, uint64(0xcdf818194e3a8c32), first.Header.ClusterId)
 	require.EqualValues(t, 2, first.Header.Revision, "the first write makes revision 2")
 	require.NotZero(t, first.Header.RaftTerm)
@@ -127,7 +129,12 @@ func TestAClientWritesAndReads(t *testing.T) {
 	require.EqualValues(t, 3, got.Header.Revision)
 
 	txn, err := c.Txn(ctx, &pb.TxnRequest{
-		Compare: []*pb.Compare{{Key: []byte("a"), Target: pb.Compare_VERSION, Result: pb.Compare_EQUAL, TargetUnion: &pb.Compare_Version{Version: 2}}},
+		Compare: []*pb.Compare{{
+			Key:         []byte("a"),
+			Target:      pb.Compare_VERSION,
+			Result:      pb.Compare_EQUAL,
+			TargetUnion: &pb.Compare_Version{Version: 2},
+		}},
 		Success: []*pb.RequestOp{putOp("b", "3")},
 	})
 	require.NoError(t, err)
@@ -154,7 +161,7 @@ func TestClusterAndMaintenance(t *testing.T) {
 
 	members, err := c.MemberList(ctx, &pb.MemberListRequest{Linearizable: true})
 	require.NoError(t, err)
-	require.Zero(t, members.Header.Revision, "answers about membership carry no revision")
+	require.Zero(t, members.Header.Revision, "responses about membership carry no revision")
 	require.Len(t, members.Members, 1)
 	m := members.Members[0]
 	require.Equal(t, "default", m.Name)
@@ -181,7 +188,8 @@ func TestClusterAndMaintenance(t *testing.T) {
 	require.NoError(t, err)
 	require.NotZero(t, whole.Hash)
 
-	h, err := healthpb.NewHealthClient(c.conn).Check(ctx, &healthpb.HealthCheckRequest{}, grpc.ForceCodecV2(codec.Codec{}))
+	health := healthpb.NewHealthClient(c.conn)
+	h, err := health.Check(ctx, &healthpb.HealthCheckRequest{}, grpc.ForceCodecV2(codec.Codec{}))
 	require.NoError(t, err)
 	require.Equal(t, healthpb.HealthCheckResponse_SERVING, h.Status)
 }
@@ -219,7 +227,9 @@ func TestBadInput(t *testing.T) {
 			return err
 		}
 	}
-	delFrom := &pb.RequestOp{Request: &pb.RequestOp_RequestDeleteRange{RequestDeleteRange: &pb.DeleteRangeRequest{Key: []byte("a"), RangeEnd: []byte("\x00")}}}
+	delFrom := &pb.RequestOp{Request: &pb.RequestOp_RequestDeleteRange{
+		RequestDeleteRange: &pb.DeleteRangeRequest{Key: []byte("a"), RangeEnd: []byte("\x00")},
+	}}
 
 	for _, tc := range []struct {
 		name string
@@ -229,19 +239,28 @@ func TestBadInput(t *testing.T) {
 	}{
 		{"put without a key", put(&pb.PutRequest{}), codes.InvalidArgument, "etcdserver: key is not provided"},
 		{"range without a key", rng(&pb.RangeRequest{}), codes.InvalidArgument, "etcdserver: key is not provided"},
-		{"sort by an unknown field", rng(&pb.RangeRequest{Key: []byte("a"), SortOrder: 1, SortTarget: 9}), codes.InvalidArgument, "etcdserver: invalid sort option"},
-		{"ignore_value of a key that does not exist", put(&pb.PutRequest{Key: []byte("none"), IgnoreValue: true}), codes.InvalidArgument, "etcdserver: key not found"},
+		{"sort by an unknown field", rng(&pb.RangeRequest{Key: []byte("a"), SortOrder: 1, SortTarget: 9}),
+			codes.InvalidArgument, "etcdserver: invalid sort option"},
+		{"ignore_value of a key that does not exist", put(&pb.PutRequest{Key: []byte("none"), IgnoreValue: true}),
+			codes.InvalidArgument, "etcdserver: key not found"},
 		{"a lease that does not exist", put(lease), codes.NotFound, "etcdserver: requested lease not found"},
-		{"over 1.5 MiB", put(&pb.PutRequest{Key: []byte("k"), Value: big}), codes.InvalidArgument, "etcdserver: request is too large"},
-		{"over 2 MiB", put(&pb.PutRequest{Key: []byte("k"), Value: append(big, big...)}), codes.ResourceExhausted, "grpc: received message larger than max (3145736 vs. 2097152)"},
+		{"over 1.5 MiB", put(&pb.PutRequest{Key: []byte("k"), Value: big}),
+			codes.InvalidArgument, "etcdserver: request is too large"},
+		{"over 2 MiB", put(&pb.PutRequest{Key: []byte("k"), Value: append(big, big...)}),
+			codes.ResourceExhausted, "grpc: received message larger than max (3145736 vs. 2097152)"},
 		{"129 operations", txn(ops(129)...), codes.InvalidArgument, "etcdserver: too many operations in txn request"},
-		{"a key twice", txn(putOp("a", "1"), putOp("a", "2")), codes.InvalidArgument, "etcdserver: duplicate key given in txn request"},
-		{"a key twice, through a range", txn(delFrom, putOp("b", "2")), codes.InvalidArgument, "etcdserver: duplicate key given in txn request"},
+		{"a key twice", txn(putOp("a", "1"), putOp("a", "2")),
+			codes.InvalidArgument, "etcdserver: duplicate key given in txn request"},
+		{"a key twice, through a range", txn(delFrom, putOp("b", "2")),
+			codes.InvalidArgument, "etcdserver: duplicate key given in txn request"},
 		{"an operation without a request", txn(&pb.RequestOp{}), codes.InvalidArgument, "etcdserver: key not found"},
-		{"a compacted revision", rng(&pb.RangeRequest{Key: []byte("a"), Revision: 2}), codes.OutOfRange, "etcdserver: mvcc: required revision has been compacted"},
-		{"a future revision", rng(&pb.RangeRequest{Key: []byte("a"), Revision: 99}), codes.OutOfRange, "etcdserver: mvcc: required revision is a future revision"},
+		{"a compacted revision", rng(&pb.RangeRequest{Key: []byte("a"), Revision: 2}),
+			codes.OutOfRange, "etcdserver: mvcc: required revision has been compacted"},
+		{"a future revision", rng(&pb.RangeRequest{Key: []byte("a"), Revision: 99}),
+			codes.OutOfRange, "etcdserver: mvcc: required revision is a future revision"},
 		{"compact again", compact(3), codes.OutOfRange, "etcdserver: mvcc: required revision has been compacted"},
-		{"compact at a future revision", compact(99), codes.OutOfRange, "etcdserver: mvcc: required revision is a future revision"},
+		{"compact at a future revision", compact(99),
+			codes.OutOfRange, "etcdserver: mvcc: required revision is a future revision"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			s := status.Convert(tc.call(within(t)))
@@ -254,7 +273,8 @@ func TestBadInput(t *testing.T) {
 	require.NoError(t, err, "a range end below the key is an empty range")
 	require.Zero(t, empty.Count)
 	require.EqualValues(t, 3, empty.Header.Revision, "none of these requests changed the store")
-	require.Equal(t, rpctypes.ErrKeyNotFound, rpctypes.Error(txn(&pb.RequestOp{})(within(t))), "the error in the client library")
+	require.Equal(t, rpctypes.ErrKeyNotFound, rpctypes.Error(txn(&pb.RequestOp{})(within(t))),
+		"the client library must recognize the error")
 }
 
 // A restarted member must have all of its data, and continue with the next revision.
@@ -386,7 +406,8 @@ func TestGRPCGateway(t *testing.T) {
 		cfg.EnableGRPCGateway = enabled
 		e := running(t, cfg)
 		base := "http://" + e.Clients[0].Addr().String()
-		resp, err := http.Post(base+"/v3/kv/put", "application/json", strings.NewReader(`{"key":"YQ==","value":"MQ=="}`))
+		resp, err := http.Post(base+"/v3/kv/put", "application/json",
+			strings.NewReader(`{"key":"YQ==","value":"MQ=="}`))
 		require.NoError(t, err)
 		require.NoError(t, resp.Body.Close())
 		require.Equal(t, want, resp.StatusCode)
@@ -403,7 +424,9 @@ func TestGRPCGateway(t *testing.T) {
 // Close.
 func TestSilentAndInvalidConnections(t *testing.T) {
 	e := running(t, config(t.TempDir()))
-	for _, hello := range []string{"", "PRI * HT", "garbage\r\n\r\n", "\x16\x03\x01\x02\x00", strings.Repeat("A", 100_000)} {
+	for _, hello := range []string{
+		"", "PRI * HT", "garbage\r\n\r\n", "\x16\x03\x01\x02\x00", strings.Repeat("A", 100_000),
+	} {
 		conn, err := net.Dial("tcp", e.Clients[0].Addr().String())
 		require.NoError(t, err)
 		t.Cleanup(func() { _ = conn.Close() })
@@ -425,7 +448,8 @@ func TestLongHeadersAreRefused(t *testing.T) {
 	_, err := c.Range(metadata.AppendToOutgoingContext(within(t), "long", long), &pb.RangeRequest{Key: []byte("a")})
 	require.ErrorContains(t, err, "header list size")
 	for header, want := range map[string]int{long: http.StatusRequestHeaderFieldsTooLarge, long[:8000]: http.StatusOK} {
-		r, err := http.NewRequestWithContext(within(t), http.MethodGet, "http://"+e.Clients[0].Addr().String()+"/version", nil)
+		target := "http://" + e.Clients[0].Addr().String() + "/version"
+		r, err := http.NewRequestWithContext(within(t), http.MethodGet, target, nil)
 		require.NoError(t, err)
 		r.Header.Set("Long", header)
 		resp, err := http.DefaultClient.Do(r)

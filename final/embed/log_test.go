@@ -29,7 +29,8 @@ func TestLongNamesFromClientsAreTruncatedInTheLog(t *testing.T) {
 		return err
 	}
 	require.NoError(t, add(strings.Repeat("n", 32768)))
-	require.Equal(t, codes.InvalidArgument, status.Code(add(strings.Repeat("n", 32769))), "a long name must not end the members")
+	require.Equal(t, codes.InvalidArgument, status.Code(add(strings.Repeat("n", 32769))),
+		"a name that is too long must be refused, instead of crashing the members")
 	require.NoError(t, add("root"))
 	_, err := accounts.UserGrantRole(within(t), &pb.AuthUserGrantRoleRequest{User: "root", Role: "root"})
 	require.NoError(t, err)
@@ -39,5 +40,5 @@ func TestLongNamesFromClientsAreTruncatedInTheLog(t *testing.T) {
 	require.Error(t, err)
 	e.Close()
 	require.Contains(t, log.String(), "failed to authenticate a user")
-	require.Less(t, log.Len(), 32<<10, "text from outside is cut in the log")
+	require.Less(t, log.Len(), 32<<10, "text from clients must be truncated in the log")
 }

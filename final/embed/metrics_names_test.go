@@ -28,7 +28,7 @@ func TestMetricsMatchEtcd(t *testing.T) {
 		columns := append(strings.Split(strings.TrimSuffix(line, "\n"), "\t"), "", "", "")
 		name, kind, want, absent := columns[0], columns[1], columns[2], columns[3]
 		got, isThere := labels[name]
-		assert.Equalf(t, absent == "", isThere, "%s: is it there?", name)
+		assert.Equalf(t, absent == "", isThere, "whether the metric %s is registered", name)
 		if !isThere {
 			continue
 		}

@@ -80,7 +80,7 @@ func TestProbesRespondWithoutAMajority(t *testing.T) {
 	}
 	select {
 	case <-e.ReadyNotify():
-		t.Fatal("there is no majority")
+		t.Fatal("the member became ready without a majority")
 	default:
 	}
 }

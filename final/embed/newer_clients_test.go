@@ -34,13 +34,13 @@ func TestTokensAndPathsOfNewerClients(t *testing.T) {
 	w := newWeb(t)
 	root, other := w.enableV3()
 
-	w.gets(200, "Bearer "+root, "POST /v3/maintenance/hashkv", `{}`)
-	w.gets(403, "Bearer "+other, "POST /v3/maintenance/hashkv", `{}`)
-	w.gets(401, "Bearer ", "POST /v3/maintenance/hashkv", `{}`)
-	w.gets(204, "Bearer "+root, "PUT /config/local/log", `{"Level":"INFO"}`)
+	w.expect(200, "Bearer "+root, "POST /v3/maintenance/hashkv", `{}`)
+	w.expect(403, "Bearer "+other, "POST /v3/maintenance/hashkv", `{}`)
+	w.expect(401, "Bearer ", "POST /v3/maintenance/hashkv", `{}`)
+	w.expect(204, "Bearer "+root, "PUT /config/local/log", `{"Level":"INFO"}`)
 
 	for _, token := range []string{root, other, "expired.1", ""} {
-		require.Contains(t, string(w.gets(200, token, "POST /v3/auth/status", `{}`)), `"enabled":true`)
+		require.Contains(t, string(w.expect(200, token, "POST /v3/auth/status", `{}`)), `"enabled":true`)
 	}
 }
 

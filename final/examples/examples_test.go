@@ -46,7 +46,8 @@ func TestExamplesPrintWhatTheirGuideShows(t *testing.T) {
 				rest := "\n" + string(printed)
 				for line := range strings.Lines(sample) {
 					_, after, found := strings.Cut(rest, "\n"+line)
-					require.True(t, found || line == "   …\n", "%s shows a line that is not printed, or not here: %s%s", guide, line, printed)
+					require.True(t, found || line == "   …\n",
+						"%s shows a line that is not printed, or not here: %s%s", guide, line, printed)
 					if found {
 						rest = "\n" + after
 					}

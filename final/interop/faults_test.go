@@ -96,7 +96,10 @@ const keptEverything = "kept of 6: map[leases and locks:6 waiters:6 watches:6]\n
 // playFault starts a cluster and the programs, plays the fault once all the programs are ready for it, and
 // returns their transcripts.
 func playFault(t *testing.T, server string, play fault, ttl int, programs ...string) []string {
-	c, err := localcluster.Start(localcluster.Config{Dir: t.TempDir(), Commands: slices.Repeat([][]string{{server}}, 3)})
+	c, err := localcluster.Start(localcluster.Config{
+		Dir:      t.TempDir(),
+		Commands: slices.Repeat([][]string{{server}}, 3),
+	})
 	require.NoError(t, err)
 	defer c.Close()
 	require.NoError(t, c.Healthy(t.Context()))

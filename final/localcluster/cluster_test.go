@@ -23,7 +23,7 @@ func TestPartitionsAreHealedIndependently(t *testing.T) {
 	c.Partition("m2")
 	c.Partition("m2") // one Rejoin undoes both calls
 	c.Partition("m3")
-	require.False(t, c.IsPartitioned("m1"), "it has no link left, and was not cut off")
+	require.False(t, c.IsPartitioned("m1"), "m1 has no working link, but was not partitioned itself")
 
 	c.Rejoin("m2")
 	require.True(t, c.IsPartitioned("m3"))

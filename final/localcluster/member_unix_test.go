@@ -29,7 +29,8 @@ func TestAStoppingMemberRestartsOnlyAfterItHasExited(t *testing.T) {
 
 func TestOutputArrivesInWholeLines(t *testing.T) {
 	var lines []string
-	m := &Member{Name: "m1", proxy: &proxy{}, output: func(_, line string) { lines = append(lines, line) }, Command: []string{
+	collect := func(_, line string) { lines = append(lines, line) }
+	m := &Member{Name: "m1", proxy: &proxy{}, output: collect, Command: []string{
 		"/bin/sh", "-c", `printf 'one\ntw'; sleep 0.05; printf 'o\r\n\nunfinished'`,
 	}}
 	require.NoError(t, m.Start())

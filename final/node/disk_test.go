@@ -18,7 +18,9 @@ func TestASyncCoversItsFileAndAllNamesAndNothingAfterIt(t *testing.T) {
 		require.NoError(t, err)
 		for _, op := range []FileOp{
 			{Op: "append", File: "new", Data: []byte("abc")}, {Op: "sync", File: "new", ID: 1},
-			{Op: "rename", File: "new", To: "log"}, {Op: "write", File: "log", Data: []byte("B"), Offset: 1}, {Op: "sync", File: "log", ID: 2},
+			{Op: "rename", File: "new", To: "log"},
+			{Op: "write", File: "log", Data: []byte("B"), Offset: 1},
+			{Op: "sync", File: "log", ID: 2},
 			{Op: "sync", File: "log", ID: 3}, {Op: "remove", File: "log"},
 		} {
 			require.NoError(t, files.Add(op))

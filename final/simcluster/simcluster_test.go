@@ -34,8 +34,14 @@ func TestAClusterRecoversFromAPartitionAndAPowerCut(t *testing.T) {
 		Members:   3,
 		RoundTrip: 2 * time.Millisecond,
 		SyncTime:  2 * time.Millisecond,
-		Flags:     slices.Concat(storm.Flags, []string{"--enable-v2", "--snapshot-count=20", "--snapshot-catchup-entries=1"}),
-		Storm:     storm.Config{Seed: 1, Clients: storm.ClientNames, Habits: storm.Habits{Pause: time.Second, Watchers: 2}},
+		Flags: slices.Concat(storm.Flags, []string{
+			"--enable-v2", "--snapshot-count=20", "--snapshot-catchup-entries=1",
+		}),
+		Storm: storm.Config{
+			Seed:    1,
+			Clients: storm.ClientNames,
+			Habits:  storm.Habits{Pause: time.Second, Watchers: 2},
+		},
 	}
 	v := simulate(t, conditions, t.TempDir(), func(c *Cluster) (err error) {
 		heal := c.cut(c.routesOf("m1")...)

@@ -25,11 +25,19 @@ type story struct {
 func (s *story) do(request any) *operation {
 	now, before := time.Duration(len(s.operations))*time.Second, s.store.Rev()
 	response, _ := s.store.Do(request)
-	op := &operation{client: len(s.operations), member: "m1", request: request, response: response, call: now, end: now + time.Millisecond}
+	op := &operation{
+		client:   len(s.operations),
+		member:   "m1",
+		request:  request,
+		response: response,
+		call:     now,
+		end:      now + time.Millisecond,
+	}
 	s.operations = append(s.operations, op)
 	w := s.watches[0]
 	if events, _, _ := s.store.Events(model.Watcher{Request: w.request, Next: before + 1}); events != nil {
-		s.changes, w.responses = append(s.changes, change{events, op.end}), append(w.responses, &pb.WatchResponse{Events: events})
+		s.changes = append(s.changes, change{events, op.end})
+		w.responses = append(w.responses, &pb.WatchResponse{Events: events})
 	}
 	return op
 }
@@ -58,48 +66,107 @@ func (s *story) expire(ttl int64) {
 }
 
 // sendToWatch records that the watch has received r.
-func (s *story) tell(r *pb.WatchResponse) { s.watches[0].responses = append(s.watches[0].responses, r) }
+func (s *story) sendToWatch(r *pb.WatchResponse) {
+	s.watches[0].responses = append(s.watches[0].responses, r)
+}
 
 func TestTheCheckerFindsEachLieAndNothingElse(t *testing.T) {
 	for name, c := range map[string]struct {
 		play func(*story)
 		want string // the rule, and a part of the detail
 	}{
-		"the truth":                  {func(s *story) { s.get(); s.del(); s.del(); s.put("a", "3"); s.get() }, ""},
-		"a read of the past":         {func(s *story) { s.do(&pb.RangeRequest{Key: []byte("a"), Revision: 2}) }, ""},
-		"a stale read":               {func(s *story) { s.staleRead() }, "linearizable.*old state.*saw revision 4"},
-		"which was serializable":     {func(s *story) { s.staleRead().request.(*pb.RangeRequest).Serializable = true }, ""},
-		"which began before the put": {func(s *story) { s.staleRead().call -= time.Second }, ""},
-		"a wrong value":              {func(s *story) { s.get().response.(*pb.RangeResponse).Kvs = nil }, "linearizable.*response is wrong"},
-		"a lost write":               {func(s *story) { s.put("a", "3").request.(*pb.PutRequest).Value = []byte("other") }, "linearizable.*write was lost"},
-		"writes without a response":  {func(s *story) { s.put("a", "3").response = nil; s.del().response = nil; s.get() }, ""},
-		"one that happens twice":     {func(s *story) { s.put("a", "3").response = nil; s.put("a", "3"); s.operations = s.operations[:3] }, "once.*Revision 5 .*no request explains"},
-		"one before it was sent":     {func(s *story) { op := s.del(); op.response, op.call = nil, time.Hour }, "once.*no request explains"},
+		"a correct history": {func(s *story) {
+			s.get()
+			s.del()
+			s.del()
+			s.put("a", "3")
+			s.get()
+		}, ""},
+		"a read of the past": {func(s *story) { s.do(&pb.RangeRequest{Key: []byte("a"), Revision: 2}) }, ""},
+		"a stale read":       {func(s *story) { s.staleRead() }, "linearizable.*old state.*saw revision 4"},
+		"a stale read that is serializable": {func(s *story) {
+			s.staleRead().request.(*pb.RangeRequest).Serializable = true
+		}, ""},
+		"an old read that began before the put": {func(s *story) { s.staleRead().call -= time.Second }, ""},
+		"a wrong value": {func(s *story) {
+			s.get().response.(*pb.RangeResponse).Kvs = nil
+		}, "linearizable.*response is wrong"},
+		"a lost write": {func(s *story) {
+			s.put("a", "3").request.(*pb.PutRequest).Value = []byte("other")
+		}, "linearizable.*write was lost"},
+		"writes without a response": {func(s *story) {
+			s.put("a", "3").response = nil
+			s.del().response = nil
+			s.get()
+		}, ""},
+		"a write without a response is applied twice": {func(s *story) {
+			s.put("a", "3").response = nil
+			s.put("a", "3")
+			s.operations = s.operations[:3]
+		}, "once.*Revision 5 .*no request explains"},
+		"a write is applied before it was sent": {func(s *story) {
+			op := s.del()
+			op.response, op.call = nil, time.Hour
+		}, "once.*no request explains"},
 		"one revision for two writes": {func(s *story) {
 			s.put("a", "3").response = s.operations[1].response
 			s.operations[2].call -= time.Second
 		}, "linearizable.*both told"},
-		"the server writes a lock": {func(s *story) { s.put(lockName+"/1", ""); s.operations = s.operations[:2] }, ""},
+		"the server writes a lock": {func(s *story) {
+			s.put(lockName+"/1", "")
+			s.operations = s.operations[:2]
+		}, ""},
 		"a wrong version": {func(s *story) {
-			s.changes[0].events = []*mvccpb.Event{{Kv: &mvccpb.KeyValue{Key: []byte("a"), Value: []byte("1"), CreateRevision: 2, ModRevision: 2, Version: 7}}}
+			s.changes[0].events = []*mvccpb.Event{{Kv: &mvccpb.KeyValue{
+				Key: []byte("a"), Value: []byte("1"), CreateRevision: 2, ModRevision: 2, Version: 7,
+			}}}
 		}, "linearizable.*expected.*version:1.*got.*version:7"},
 		"a lease ends in time": {func(s *story) { s.expire(2) }, ""},
 		"a lease ends early":   {func(s *story) { s.expire(3) }, "lease.*4.001s. It was promised until 5s"},
 		"a key outlives its lease": {func(s *story) {
 			s.expire(2)
-			s.operations = append(s.operations, &operation{request: &pb.LeaseRevokeRequest{ID: 7}, response: &pb.LeaseRevokeResponse{Header: &pb.ResponseHeader{Revision: 4}}, end: time.Hour})
+			s.operations = append(s.operations, &operation{
+				request:  &pb.LeaseRevokeRequest{ID: 7},
+				response: &pb.LeaseRevokeResponse{Header: &pb.ResponseHeader{Revision: 4}},
+				end:      time.Hour,
+			})
 		}, "lease.*still has this lease"},
-		"tokens grow":                 {func(s *story) { s.put(register, "5 x"); s.put(register, "5 y"); s.put(register, "10 z") }, ""},
-		"an older token":              {func(s *story) { s.put(register, "10 x"); s.put(register, "5 y") }, "fencing.*token 5"},
-		"an event twice":              {func(s *story) { s.tell(s.watches[0].responses[1]) }, "watch.*expected +0 events"},
-		"an event is missing":         {func(s *story) { s.watches[0].responses = s.watches[0].responses[1:] }, "watch.*expected +2 events"},
-		"true progress":               {func(s *story) { s.tell(&pb.WatchResponse{Header: &pb.ResponseHeader{Revision: 3}}) }, ""},
-		"progress before its events":  {func(s *story) { s.tell(&pb.WatchResponse{Header: &pb.ResponseHeader{Revision: 4}}); s.put("a", "3") }, "watch.*got +0 events"},
-		"a compaction ends a watch":   {func(s *story) { s.compacted = 9; s.tell(&pb.WatchResponse{Canceled: true, CompactRevision: 9}) }, ""},
-		"which needs nothing of that": {func(s *story) { s.compacted = 4; s.tell(&pb.WatchResponse{Canceled: true, CompactRevision: 4}) }, "watch.*canceled by a compaction"},
+		"tokens grow": {func(s *story) {
+			s.put(register, "5 x")
+			s.put(register, "5 y")
+			s.put(register, "10 z")
+		}, ""},
+		"an older token": {func(s *story) {
+			s.put(register, "10 x")
+			s.put(register, "5 y")
+		}, "fencing.*token 5"},
+		"an event twice": {func(s *story) {
+			s.sendToWatch(s.watches[0].responses[1])
+		}, "watch.*expected +0 events"},
+		"an event is missing": {func(s *story) {
+			s.watches[0].responses = s.watches[0].responses[1:]
+		}, "watch.*expected +2 events"},
+		"a correct progress notification": {func(s *story) {
+			s.sendToWatch(&pb.WatchResponse{Header: &pb.ResponseHeader{Revision: 3}})
+		}, ""},
+		"progress before its events": {func(s *story) {
+			s.sendToWatch(&pb.WatchResponse{Header: &pb.ResponseHeader{Revision: 4}})
+			s.put("a", "3")
+		}, "watch.*got +0 events"},
+		"a compaction ends a watch": {func(s *story) {
+			s.compacted = 9
+			s.sendToWatch(&pb.WatchResponse{Canceled: true, CompactRevision: 9})
+		}, ""},
+		"a compaction ends a watch that is not behind it": {func(s *story) {
+			s.compacted = 4
+			s.sendToWatch(&pb.WatchResponse{Canceled: true, CompactRevision: 4})
+		}, "watch.*canceled by a compaction"},
 	} {
 		s := &story{store: model.New()}
-		s.watches = []*watch{{member: "m1", request: &pb.WatchCreateRequest{Key: []byte{0}, RangeEnd: []byte{0}, StartRevision: 2}}}
+		s.watches = []*watch{{
+			member:  "m1",
+			request: &pb.WatchCreateRequest{Key: []byte{0}, RangeEnd: []byte{0}, StartRevision: 2},
+		}}
 		s.put("a", "1")
 		s.put("a", "2")
 		c.play(s)

@@ -51,9 +51,9 @@ func TestTheBestReferenceIsTheCheapestRelease(t *testing.T) {
 func TestThePictureHasABarForEachRatio(t *testing.T) {
 	svg := picture(exampleTable, "a < b\nsecond note")
 	require.NoError(t, xml.Unmarshal([]byte(svg), new(struct{})))
-	require.Equal(t, 1, strings.Count(svg, `class="bar"`), "get has no ratio")
-	require.Contains(t, svg, `width="245.0" height="14" class="bar"`, "1.0, where 2.0 is the whole length")
-	require.Contains(t, svg, `M342.5 104v6m0 -3H710.0`, "from 0.5 to 2.0")
+	require.Equal(t, 1, strings.Count(svg, `class="bar"`), "the get row has no ratio, so it has no bar")
+	require.Contains(t, svg, `width="245.0" height="14" class="bar"`, "a ratio of 1.0 is half of the full length")
+	require.Contains(t, svg, `M342.5 104v6m0 -3H710.0`, "the range extends from 0.5 to 2.0")
 	require.Contains(t, svg, ">a &lt; b<")
 	require.Contains(t, svg, ">second note<")
 }
@@ -94,7 +94,10 @@ func TestCompareRealServers(t *testing.T) {
 	t.Setenv("TMPDIR", dir)
 	var out, log bytes.Buffer
 	cmd := command()
-	cmd.SetArgs([]string{"compare", "put-1-3m", "put-tls", "--ours", etcd, "--reference", etcd, "--rounds", "2", "--total", "200"})
+	cmd.SetArgs([]string{
+		"compare", "put-1-3m", "put-tls", "--ours", etcd, "--reference", etcd, "--rounds", "2", "--total",
+		"200",
+	})
 	cmd.SetOut(&out)
 	cmd.SetErr(&log)
 	require.NoError(t, cmd.ExecuteContext(t.Context()), log.String())

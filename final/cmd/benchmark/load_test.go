@@ -167,7 +167,16 @@ func named(name string) scenario {
 
 // small returns the options for a load that finishes quickly.
 func small() *options {
-	return &options{clients: 5, conns: 2, total: 300, warmup: 40, valueSize: 10, keySpaceSize: 150, watchers: 7, timeout: time.Minute}
+	return &options{
+		clients:      5,
+		conns:        2,
+		total:        300,
+		warmup:       40,
+		valueSize:    10,
+		keySpaceSize: 150,
+		watchers:     7,
+		timeout:      time.Minute,
+	}
 }
 
 func newLoad(t *testing.T, k *fakeKV, name string, o *options) *load {

@@ -23,19 +23,23 @@ func TestBadInputIsRejectedAndChangesNothing(t *testing.T) {
 			" ", "ls", "lease", "lease keep-alive 1", "snapshot save x", "lock k ls", "kill m1", "member remove 1",
 			"etcdctl --endpoints=example.com:2379 del k", `txn if ver("k") = "1" then ls`,
 		},
-		"a quote is not closed": {`put k "1 2`, `put k "1`, `put k '1`, `del "k`, `txn if ver("k") = "1" then put k "a else b"`},
+		"a quote is not closed": {
+			`put k "1 2`, `put k "1`, `put k '1`, `del "k`, `txn if ver("k") = "1" then put k "a else b"`,
+		},
 		"a transaction has one condition": {
 			"txn", `txn if ver("k") = "1"`, `txn if size("k") = "1" then del k`, `txn if ver("k") = "x" then del k`,
 			`txn if ver("k") = "1" and ver("j") = "1" then del k`, `txn if ver("k") = "1" then del k else watch k`,
 		},
 		"is not supported here": {
-			"watch k -- ls", "watch -- ls", "watch -i", "put k 1 --endpoints=example.com:2379", "get k --cacert /etc/passwd",
+			"watch k -- ls", "watch -- ls", "watch -i", "put k 1 --endpoints=example.com:2379",
+			"get k --cacert /etc/passwd",
 			"put k 1 --prefix", "del k --rev=1", "del k --lease=1", "del k --from-key", "del k -h", "del k -test.v",
 			"endpoint status --endpoints=example.com:2379",
 		},
 		"missing, extra or invalid": {
 			"put k", "put k 1 2", "put k 1; ls", "put k 1\ndel k", "put k 1 --lease", "put k 1 --lease=xyz",
-			"del --prefix", "del k z", "del k --prefix=maybe", "get k --rev=-1", "get k --rev=x", "get k --consistency=x",
+			"del --prefix", "del k z", "del k --prefix=maybe", "get k --rev=-1", "get k --rev=x",
+			"get k --consistency=x",
 			"watch", "lease grant", "lease grant soon", "lease revoke xyz", "lease timetolive 1 2",
 		},
 		"m1 rejected the request": {`put "" 1`, "put k 1 --lease=1", "get k --rev=99"},
@@ -49,7 +53,7 @@ func TestBadInputIsRejectedAndChangesNothing(t *testing.T) {
 	_, text := call(t, page+"members/console?member=example.com:2379", "del k")
 	assert.Contains(t, text, "is not running")
 	code, _ := call(t, page+"members/console", "")
-	assert.Equal(t, http.StatusNotFound, code, "any other site can cause a GET")
+	assert.Equal(t, http.StatusNotFound, code, "a GET must be refused, because any site can cause one")
 
 	after := send(t, page, `get "" --prefix`)
 	assert.Equal(t, "k\n-5\n", after.Output)

@@ -32,7 +32,11 @@ func BenchmarkWhatAPageCostsAMember(b *testing.B) {
 	for _, load := range []struct {
 		name  string
 		pause time.Duration
-	}{{"4 puts a second", watchPoll}, {"100 puts a second", 10 * time.Millisecond}, {"one put after the other", time.Nanosecond}} {
+	}{
+		{"4 puts a second", watchPoll},
+		{"100 puts a second", 10 * time.Millisecond},
+		{"one put after the other", time.Nanosecond},
+	} {
 		b.Run(load.name, func(b *testing.B) {
 			before, ticks := map[string]time.Duration{}, time.Tick(load.pause)
 			for name, m := range members {

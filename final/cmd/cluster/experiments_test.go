@@ -76,7 +76,7 @@ func addAnUnreachableLearner(e *experiment) {
 	add := e.next()
 	var added []string
 	for begin := time.Now(); added == nil; time.Sleep(time.Second) {
-		require.Less(e.t, time.Since(begin), patience, "the learner was never added")
+		require.Less(e.t, time.Since(begin), stepTimeout, "the learner was never added")
 		p := e.launch(add)
 		<-p.Done()
 		added = regexp.MustCompile(`Member +([0-9a-f]+) added`).FindStringSubmatch(p.Log())
@@ -214,9 +214,12 @@ func (e *experiment) launch(command string) *testenv.Process {
 	arguments, ok := strings.CutPrefix(command, "go run ./final/cmd/etcdctl ")
 	require.True(e.t, ok, "%q is not an etcdctl command", command)
 	return testenv.Launch(e.t, &testenv.Process{
-		Binary:  e.etcdctl,
-		Args:    strings.Fields(arguments),
-		Environ: []string{"ETCDCTL_ENDPOINTS=" + e.cluster.endpoint(), "ETCDCTL_COMMAND_TIMEOUT=" + patience.String()},
+		Binary: e.etcdctl,
+		Args:   strings.Fields(arguments),
+		Environ: []string{
+			"ETCDCTL_ENDPOINTS=" + e.cluster.endpoint(),
+			"ETCDCTL_COMMAND_TIMEOUT=" + stepTimeout.String(),
+		},
 	})
 }
 
@@ -235,6 +238,6 @@ func (e *experiment) awaitOutput(p *testenv.Process, pattern string) (found []st
 	require.Eventually(e.t, func() bool {
 		found = regexp.MustCompile(pattern).FindStringSubmatch(p.Log())
 		return found != nil
-	}, patience, 5*time.Millisecond, "etcdctl never printed %s", pattern)
+	}, stepTimeout, 5*time.Millisecond, "etcdctl never printed %s", pattern)
 	return found
 }

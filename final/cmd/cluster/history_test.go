@@ -81,8 +81,10 @@ func TestTheLastMinuteIsKept(t *testing.T) {
 	}
 	all := past.read(time.Unix(70, 0))
 	s := newStrip(all, lang.English)
-	require.Equal(t, []event{{40_000, "m1 killed"}, {42_000, "m2 leads"}, {50_000, "m1 started"}, {70_000, "m3 cut off"}}, s.Events)
-	require.Equal(t, lane{"m1", []span{{30_000, 40_000, 2, "leader"}, {40_000, 50_000, 2, down}, {50_000, 70_000, 3, "follower"}}, []int64{40_000}}, s.Lanes[0])
+	wantEvents := []event{{40_000, "m1 killed"}, {42_000, "m2 leads"}, {50_000, "m1 started"}, {70_000, "m3 cut off"}}
+	require.Equal(t, wantEvents, s.Events)
+	wantSpans := []span{{30_000, 40_000, 2, "leader"}, {40_000, 50_000, 2, down}, {50_000, 70_000, 3, "follower"}}
+	require.Equal(t, lane{"m1", wantSpans, []int64{40_000}}, s.Lanes[0])
 	require.EqualValues(t, 40_000, momentAt(all, 41_999).At)
 	require.EqualValues(t, 30_000, momentAt(all, -1).At)
 }

@@ -57,7 +57,10 @@ func TestAMemberReportsItsLogAndItsKeys(t *testing.T) {
 				texts = append(texts, e.Text)
 			}
 		}
-		require.Equal(t, []string{"conf change", "no-op", "publish", "put a", "put b", "del a", "lease grant", "txn", "put a", "auth role add"}, texts)
+		require.Equal(t, []string{
+			"conf change", "no-op", "publish", "put a", "put b", "del a", "lease grant", "txn", "put a",
+			"auth role add",
+		}, texts)
 		require.Equal(t, "leader", log.Role)
 
 		space := reader.read(ctx).Keyspace
@@ -90,7 +93,10 @@ func TestAMembersReportIsLimitedInSize(t *testing.T) {
 
 		isLarge := func(e entry) bool { return strings.HasPrefix(e.Text, "put large") }
 		again := reader.read(t.Context()).Entries
-		require.Same(t, &entries[slices.IndexFunc(entries, isLarge)].keys[0], &again[slices.IndexFunc(again, isLarge)].keys[0], "an entry is decoded once")
-		require.Same(t, &space.Keys[0].Values[0], &reader.read(t.Context()).Keyspace.Keys[0].Values[0], "the same revision is read once")
+		first, second := slices.IndexFunc(entries, isLarge), slices.IndexFunc(again, isLarge)
+		require.Same(t, &entries[first].keys[0], &again[second].keys[0], "an entry must be decoded only once")
+
+		spaceAgain := reader.read(t.Context()).Keyspace
+		require.Same(t, &space.Keys[0].Values[0], &spaceAgain.Keys[0].Values[0], "a revision must be read only once")
 	})
 }

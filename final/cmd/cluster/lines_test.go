@@ -45,7 +45,7 @@ func (c bookCluster) majority() (members []*localcluster.Member) {
 	require.Eventually(c.t, func() bool {
 		members = awaitMajority(c.t.Context(), c.cluster)
 		return members != nil
-	}, patience, watchPoll)
+	}, stepTimeout, watchPoll)
 	return members
 }
 
@@ -98,7 +98,7 @@ func TestARecordingKeepsTheLinesOfAKilledMember(t *testing.T) {
 	assert.False(t, lines[leader.Name].Has(handlers, getHandler), "the console has sent a request of its own")
 	assert.False(t, lines[follower.Name].Has(handlers, putHandler))
 	assert.NotEmpty(t, lines[follower.Name]["raft/raft.go"])
-	assert.Empty(t, lines[leader.Name]["raft/raftpb/raft.pb.go"], "generated code")
+	assert.Empty(t, lines[leader.Name]["raft/raftpb/raft.pb.go"], "generated code must be left out")
 
 	lines = c.record(func() {})
 	assert.Empty(t, lines[leader.Name], "the member has been down all along")

@@ -40,7 +40,7 @@ func TestMain(m *testing.M) {
 
 // stepTimeout limits one step of a test. It allows for a busy machine, and only a failing test waits this
 // long.
-const patience = 2 * time.Minute
+const stepTimeout = 2 * time.Minute
 
 // A program is a running cluster command. Tests type on its keyboard and read its screen.
 type program struct {
@@ -89,7 +89,7 @@ func (c *program) await(pattern string) (found []string) {
 	require.Eventually(c.t, func() bool {
 		found = regexp.MustCompile(pattern).FindStringSubmatch(c.String())
 		return found != nil
-	}, patience, 5*time.Millisecond, "never shown: %s\n%s", pattern, c)
+	}, stepTimeout, 5*time.Millisecond, "never shown: %s\n%s", pattern, c)
 	return found
 }
 
@@ -115,7 +115,7 @@ func (c *program) do(line string) string {
 func (c *program) insist(line, pattern string) (found []string) {
 	c.t.Helper()
 	for begin := time.Now(); found == nil; {
-		require.Less(c.t, time.Since(begin), patience, "%s was never answered with %s\n%s", line, pattern, c)
+		require.Less(c.t, time.Since(begin), stepTimeout, "%s was never answered with %s\n%s", line, pattern, c)
 		found = regexp.MustCompile(pattern).FindStringSubmatch(c.do(line))
 	}
 	return found
@@ -225,16 +225,21 @@ func TestAWebPageCanDoNothingToTheCluster(t *testing.T) {
 		page + "members/m1/kill", page + "members/console",
 		client + "/v3/kv/range", client + "/debug/inside/trace", client + statePath, peer + "/members/promote/1",
 	} {
-		form := http.Request{Method: "POST", Header: http.Header{"Origin": {"http://evil.example"}, "Content-Type": {"text/plain"}}}
+		form := http.Request{
+			Method: "POST",
+			Header: http.Header{"Origin": {"http://evil.example"}, "Content-Type": {"text/plain"}},
+		}
 		require.Equal(t, http.StatusForbidden, send(target, form).StatusCode, target)
-		require.Contains(t, []int{http.StatusForbidden, http.StatusMisdirectedRequest}, send(target, http.Request{Host: "rebound.example"}).StatusCode, target)
+		rebound := send(target, http.Request{Host: "rebound.example"})
+		require.Contains(t, []int{http.StatusForbidden, http.StatusMisdirectedRequest}, rebound.StatusCode, target)
 	}
 	image := http.Request{Header: http.Header{"Sec-Fetch-Site": {"cross-site"}}}
-	require.Equal(t, http.StatusForbidden, send(client+"/debug/inside/trace", image).StatusCode, "it would keep the command from tracing")
+	require.Equal(t, http.StatusForbidden, send(client+"/debug/inside/trace", image).StatusCode,
+		"another site must not occupy the trace endpoint, which serves only one client")
 
 	version := send(client+"/version", http.Request{})
 	require.Equal(t, http.StatusOK, version.StatusCode)
-	require.Empty(t, version.Header.Get("Access-Control-Allow-Origin"), "a page could read the response")
+	require.Empty(t, version.Header.Get("Access-Control-Allow-Origin"), "other sites must not read the response")
 	c.quit()
 }
 
@@ -254,7 +259,10 @@ func TestAClusterKeepsItsAddresses(t *testing.T) {
 }
 
 func TestInvalidFlagsAreRefused(t *testing.T) {
-	for _, args := range [][]string{{"-n", "0"}, {"-n", "10"}, {"-use", "x"}, {"-use", "2="}, {"-use", "4=/bin/etcd"}, {"-port", "x"}, {"strom"}} {
+	for _, args := range [][]string{
+		{"-n", "0"}, {"-n", "10"}, {"-use", "x"}, {"-use", "2="}, {"-use", "4=/bin/etcd"}, {"-port", "x"},
+		{"strom"},
+	} {
 		require.Error(t, run(t.Context(), args, nil, io.Discard), args)
 	}
 }
@@ -300,7 +308,7 @@ func TestARemovedMemberNoLongerCounts(t *testing.T) {
 		require.Eventually(t, func() bool { // a new cluster rejects changes during its first seconds
 			_, err := client.MemberRemove(t.Context(), id)
 			return err == nil || errors.Is(err, rpctypes.ErrMemberNotFound)
-		}, patience, 100*time.Millisecond)
+		}, stepTimeout, 100*time.Millisecond)
 		c.await(name + " was removed from the cluster")
 	}
 

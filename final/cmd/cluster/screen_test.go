@@ -22,7 +22,8 @@ func terminal(text string) string {
 		case strings.HasPrefix(text, lineUp):
 			row, text = row-1, text[len(lineUp):]
 		case text[0] == '\n':
-			if row++; row == len(lines) {
+			row++
+			if row == len(lines) {
 				lines = append(lines, "")
 			}
 			text = text[1:]
@@ -63,7 +64,9 @@ func TestTheLastLinesOfALogAreShown(t *testing.T) {
 	s.showLog("m1", 2)
 	require.Equal(t, "m1 | old\nm1 | new\n", out.String())
 	require.Len(t, s.lines["m1"], keptLines)
-	for argument, want := range map[string]int{"m1": 10, "1": 10, "m1 50": 50, "": 0, "m1 x": 0, "m1 0": 0, "m1 2 3": 0} {
+	for argument, want := range map[string]int{
+		"m1": 10, "1": 10, "m1 50": 50, "": 0, "m1 x": 0, "m1 0": 0, "m1 2 3": 0,
+	} {
 		_, count, _ := parseLog(argument)
 		require.Equal(t, want, count, argument)
 	}

@@ -20,7 +20,11 @@ import (
 // call sends body in a POST request, or sends a GET request if body is empty. It returns the response.
 func call(t *testing.T, url, body string) (code int, text string) {
 	t.Helper()
-	request, err := http.NewRequest(map[bool]string{true: "GET", false: "POST"}[body == ""], url, strings.NewReader(body))
+	method := http.MethodPost
+	if body == "" {
+		method = http.MethodGet
+	}
+	request, err := http.NewRequest(method, url, strings.NewReader(body))
 	require.NoError(t, err)
 	response, err := http.DefaultClient.Do(request)
 	require.NoError(t, err)
@@ -39,7 +43,7 @@ func send(t *testing.T, page, line string) (result reply) {
 			require.NoError(t, json.Unmarshal([]byte(text), &result), text)
 			return result
 		}
-		require.Less(t, time.Since(begin), patience, text)
+		require.Less(t, time.Since(begin), stepTimeout, text)
 	}
 }
 
@@ -50,14 +54,15 @@ func awaitView(t *testing.T, page string, is func(view) bool) view {
 	require.Eventually(t, func() bool {
 		seen, _ = getJSON[view](t.Context(), page+"members/moment")
 		return seen != nil && is(*seen)
-	}, patience, 20*time.Millisecond)
+	}, stepTimeout, 20*time.Millisecond)
 	return *seen
 }
 
 func TestTheHostFlagReachesThePages(t *testing.T) {
 	o, err := parse(flag.NewFlagSet("", flag.ContinueOnError), []string{"-host", "box.test"}, 0, io.Discard)
 	require.NoError(t, err)
-	page, stop, err := servePages(o, companion.Options{Cluster: http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})}, nil)
+	cluster := http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})
+	page, stop, err := servePages(o, companion.Options{Cluster: cluster}, nil)
 	require.NoError(t, err)
 	defer stop()
 
@@ -122,8 +127,9 @@ func TestADifferentEtcdIsShownWithItsStatusOnly(t *testing.T) {
 	t.Parallel()
 	c := start(t, t.TempDir(), "-n", "1", "-use", "1="+testenv.Reference(t))
 	page := c.await(`browser:\s+(http\S+)|exited unexpectedly`)[1]
-	require.NotEmpty(t, page, "it has not started")
-	m := awaitView(t, page, func(v view) bool { return v.Looked && v.Leader == "m1" && v.Members[0].Commit > 0 }).Members[0]
+	require.NotEmpty(t, page, "the member failed to start")
+	hasCommitted := func(v view) bool { return v.Looked && v.Leader == "m1" && v.Members[0].Commit > 0 }
+	m := awaitView(t, page, hasCommitted).Members[0]
 	require.Equal(t, "leader", m.Role)
 	require.Nil(t, m.Inside)
 

@@ -191,7 +191,7 @@ func TestAllRefusedFlagsAreNamedAtOnce(t *testing.T) {
 	for _, args := range lines(refused) {
 		_, alone := parse(args, nil)
 		named, _, _ := strings.Cut(strings.TrimPrefix(alone.Error(), "not supported: "), "; remove")
-		require.ErrorContains(t, err, named, "all at once")
+		require.ErrorContains(t, err, named, "one error must name every refused flag")
 	}
 	require.NotContains(t, err.Error(), "http://a", "values may be secret")
 

@@ -48,18 +48,18 @@ nothing:
 		{environ: []string{"ETCD_CONFIG_FILE=" + path, "ETCD_NAME=other"}},
 	} {
 		o, err := parse(given.args, given.environ)
-		require.NoError(t, err, "other flags and variables do not count")
+		require.NoError(t, err, "other flags and variables must be ignored")
 		c := o.cfg
 		require.Equal(t, path, o.configFile)
-		require.Equal(t, "m1", c.Name, "other flags and variables do not count")
-		require.EqualValues(t, 5, c.MaxWalFiles, "neither do they where the file says nothing")
+		require.Equal(t, "m1", c.Name, "other flags and variables must be ignored")
+		require.EqualValues(t, 5, c.MaxWalFiles, "a variable must be ignored even if the file omits that setting")
 		require.Equal(t, "/var/lib/etcd", c.Dir)
 		require.Len(t, c.ListenClientUrls, 2)
 		require.Len(t, c.ListenPeerUrls, 2)
-		require.Equal(t, "http://localhost:2380", c.AdvertisePeerUrls[0].String(), "a key without a value is none")
+		require.Equal(t, "http://localhost:2380", c.AdvertisePeerUrls[0].String(), "an empty key keeps the default")
 		require.EqualValues(t, 10000, c.SnapshotCount)
 		require.EqualValues(t, 5000, c.ElectionMs)
-		require.Equal(t, 7*time.Second, c.GRPCKeepAliveMinTime, "nanoseconds")
+		require.Equal(t, 7*time.Second, c.GRPCKeepAliveMinTime, "a plain number means nanoseconds")
 		require.Equal(t, 8*time.Second, c.GRPCKeepAliveTimeout)
 		require.True(t, c.PreVote)
 		require.True(t, c.InitialCorruptCheck)

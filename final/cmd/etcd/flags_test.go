@@ -17,7 +17,8 @@ func TestFlagsBecomeConfiguration(t *testing.T) {
 		"-name", "m1", "-data-dir=d", "--snapshot-count=7", "--heartbeat-interval", "50", "--election-timeout=500",
 		"-listen-client-urls", "http://127.0.0.1:1,http://127.0.0.1:2", "-advertise-client-urls=http://x:1",
 		"--initial-cluster", "m1=http://localhost:2380", "--pre-vote", "--initial-election-tick-advance=false",
-		"--grpc-keepalive-min-time=1s", "--quota-backend-bytes", "-1", "--unsafe-no-fsync=true", "-cors", "http://a,http://b",
+		"--grpc-keepalive-min-time=1s", "--quota-backend-bytes", "-1", "--unsafe-no-fsync=true",
+		"-cors", "http://a,http://b",
 	}, []string{"ETCD_MAX_TXN_OPS=9", "ETCD_WAL_DIR=", "HOME=/", "ETCD_EXPERIMENTAL_COMPACTION_BATCH_LIMIT=3"})
 	require.NoError(t, err)
 	c := o.cfg
@@ -38,8 +39,10 @@ func TestFlagsBecomeConfiguration(t *testing.T) {
 
 // The experimental flags of etcd 3.4 must work under their original names and under their later ones.
 func TestExperimentalFlags(t *testing.T) {
-	o, err := parse([]string{"--experimental-enable-lease-checkpoint", "-experimental-enable-lease-checkpoint-persist=true",
-		"--experimental-watch-progress-notify-interval", "200ms"}, []string{"ETCD_EXPERIMENTAL_WARNING_APPLY_DURATION=1s"})
+	o, err := parse([]string{
+		"--experimental-enable-lease-checkpoint", "-experimental-enable-lease-checkpoint-persist=true",
+		"--experimental-watch-progress-notify-interval", "200ms",
+	}, []string{"ETCD_EXPERIMENTAL_WARNING_APPLY_DURATION=1s"})
 	require.NoError(t, err)
 	require.True(t, o.cfg.ExperimentalEnableLeaseCheckpoint)
 	require.True(t, o.cfg.ExperimentalEnableLeaseCheckpointPersist)
@@ -52,7 +55,9 @@ func TestExperimentalFlags(t *testing.T) {
 	require.Equal(t, 2*time.Second, o.cfg.ExperimentalWarningApplyDuration)
 
 	_, err = parse([]string{"--experimental-enable-lease-checkpoint-persist"}, nil)
-	require.EqualError(t, err, "setting experimental-enable-lease-checkpoint-persist requires experimental-enable-lease-checkpoint", "the text of 3.4")
+	require.EqualError(t, err,
+		"setting experimental-enable-lease-checkpoint-persist requires experimental-enable-lease-checkpoint",
+		"the message must match etcd 3.4")
 	_, err = parse([]string{"--experimental-nonsense=1"}, nil)
 	require.ErrorContains(t, err, "experimental-nonsense")
 }
@@ -65,9 +70,14 @@ func TestDefaultsApplyWithoutFlags(t *testing.T) {
 }
 
 func TestUnknownVariablesAreMentionedByNameOnly(t *testing.T) {
-	o, err := parse(nil, []string{"ETCD_ROOT_PASSWORD=secret", "ETCD_A=1", "ETCDCTL_API=3", "ETCD_UNSUPPORTED_ARCH=arm"})
+	o, err := parse(nil, []string{
+		"ETCD_ROOT_PASSWORD=secret", "ETCD_A=1", "ETCDCTL_API=3", "ETCD_UNSUPPORTED_ARCH=arm",
+	})
 	require.NoError(t, err)
-	require.Equal(t, []string{"unrecognized environment variable ETCD_A", "unrecognized environment variable ETCD_ROOT_PASSWORD"}, o.warnings)
+	require.Equal(t, []string{
+		"unrecognized environment variable ETCD_A",
+		"unrecognized environment variable ETCD_ROOT_PASSWORD",
+	}, o.warnings)
 }
 
 func TestHelpAndVersionNeedNothingElse(t *testing.T) {
@@ -81,7 +91,13 @@ func TestHelpAndVersionNeedNothingElse(t *testing.T) {
 }
 
 func TestLogLevels(t *testing.T) {
-	for name, want := range map[string]slog.Level{"debug": slog.LevelDebug, "INFO": slog.LevelInfo, "warn": slog.LevelWarn, "error": slog.LevelError, "fatal": zaplog.LevelFatal} {
+	for name, want := range map[string]slog.Level{
+		"debug": slog.LevelDebug,
+		"INFO":  slog.LevelInfo,
+		"warn":  slog.LevelWarn,
+		"error": slog.LevelError,
+		"fatal": zaplog.LevelFatal,
+	} {
 		got, err := zaplog.ParseLevel(name)
 		require.NoError(t, err)
 		require.Equal(t, want, got)
@@ -93,7 +109,10 @@ func TestLogLevels(t *testing.T) {
 // The flags for the corruption checks were renamed between versions of etcd. All the names must work.
 func TestCorruptionChecksUnderAllTheirNames(t *testing.T) {
 	for _, args := range [][]string{
-		{"--experimental-initial-corrupt-check=true", "--experimental-corrupt-check-time=5s", "--experimental-compact-hash-check-enabled", "--experimental-compact-hash-check-time=7s"},
+		{
+			"--experimental-initial-corrupt-check=true", "--experimental-corrupt-check-time=5s",
+			"--experimental-compact-hash-check-enabled", "--experimental-compact-hash-check-time=7s",
+		},
 		{"--feature-gates=InitialCorruptCheck=true,CompactHashCheck=true", "--corrupt-check-time=5s", "--compact-hash-check-time=7s"},
 	} {
 		o, err := parse(args, nil)

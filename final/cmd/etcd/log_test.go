@@ -34,7 +34,8 @@ func logged(t *testing.T, o logOptions, write func(*slog.Logger)) string {
 // Programs that collect logs depend on the names of these fields, and some also depend on their order.
 func TestLogLinesMatchZap(t *testing.T) {
 	line := logged(t, logOptions{level: "info", logger: "zap"}, func(lg *slog.Logger) {
-		lg.With("member", stringer{}).Warn("a \"word\"", "took", 1500*time.Millisecond, "urls", []string{"a", "b"}, "error", errors.New("no"), "n", 7)
+		lg.With("member", stringer{}).Warn("a \"word\"",
+			"took", 1500*time.Millisecond, "urls", []string{"a", "b"}, "error", errors.New("no"), "n", 7)
 		lg.Debug("not asked for")
 	})
 	require.Regexp(t, regexp.MustCompile(`^\{"level":"warn","ts":"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}(Z|[+-]\d{4})","caller":"etcd/log_test.go:\d+","msg":"a \\"word\\"",`+
@@ -46,7 +47,8 @@ func TestLogLinesMatchZap(t *testing.T) {
 // Logging a nil pointer must not panic.
 func TestNothingIsLoggedAsNull(t *testing.T) {
 	for _, logger := range []string{"zap", "slog"} {
-		line := logged(t, logOptions{level: "info", logger: logger}, func(lg *slog.Logger) { lg.Info("m", "url", (*url.URL)(nil)) })
+		logNil := func(lg *slog.Logger) { lg.Info("m", "url", (*url.URL)(nil)) }
+		line := logged(t, logOptions{level: "info", logger: logger}, logNil)
 		require.Regexp(t, `null|nil`, line)
 	}
 }
@@ -58,7 +60,8 @@ func (stringer) String() string { return "8e9e" }
 func TestFormatsAndLevels(t *testing.T) {
 	write := func(lg *slog.Logger) { lg.Error("e"); lg.Log(t.Context(), zaplog.LevelFatal, "f") }
 	require.Contains(t, logged(t, logOptions{level: "info", logger: "slog"}, write), "level=FATAL msg=f")
-	require.Contains(t, logged(t, logOptions{level: "info", logger: "zap", format: "console"}, write), "level=FATAL msg=f")
+	require.Contains(t, logged(t, logOptions{level: "info", logger: "zap", format: "console"}, write),
+		"level=FATAL msg=f")
 	require.Contains(t, logged(t, logOptions{level: "info", logger: "slog", format: "json"}, write), `"msg":"f"`)
 	require.NotContains(t, logged(t, logOptions{level: "fatal", logger: "slog"}, write), "msg=e")
 	require.NotContains(t, logged(t, logOptions{level: "panic", logger: "slog"}, write), "msg=e")

@@ -163,7 +163,10 @@ func TestConfigurationErrorsAreOneLine(t *testing.T) {
 	require.NoError(t, err)
 	defer taken.Close()
 	busy := "http://" + taken.Addr().String()
-	free := []string{"--listen-client-urls", "http://127.0.0.1:0", "--advertise-client-urls", "http://x:1", "--listen-peer-urls", "http://127.0.0.1:0"}
+	free := []string{
+		"--listen-client-urls", "http://127.0.0.1:0", "--advertise-client-urls", "http://x:1",
+		"--listen-peer-urls", "http://127.0.0.1:0",
+	}
 
 	for _, c := range []struct {
 		name string
@@ -174,28 +177,48 @@ func TestConfigurationErrorsAreOneLine(t *testing.T) {
 		{"unknown flag", []string{"--bogus"}, "", "wrong flag: unknown flag: --bogus"},
 		{"unknown flag, one dash", []string{"-bogus"}, "", "wrong flag: unknown flag: --bogus"},
 		{"stray argument", []string{"stray"}, "", "'stray' is not a valid flag"},
-		{"the proxy", []string{"grpc-proxy", "start", "--endpoints=a:1"}, "", "'etcd grpc-proxy' is left out on purpose: run etcd's own"},
-		{"the gateway", []string{"gateway", "start", "--endpoints", "a:1", "--listen-addr=b:2"}, "", "'etcd gateway' is left out on purpose"},
+		{"the proxy", []string{"grpc-proxy", "start", "--endpoints=a:1"}, "",
+			"'etcd grpc-proxy' is left out on purpose: run etcd's own"},
+		{"the gateway", []string{"gateway", "start", "--endpoints", "a:1", "--listen-addr=b:2"}, "",
+			"'etcd gateway' is left out on purpose"},
 		{"no value", []string{"--data-dir"}, "", "wrong flag: flag needs an argument: --data-dir"},
-		{"not a number", []string{"--snapshot-count=x"}, "", `wrong flag: invalid argument "x" for "--snapshot-count" flag`},
-		{"not a URL", []string{"--listen-client-urls", "bogus"}, "", `wrong flag: invalid argument "bogus" for "--listen-client-urls" flag: URL scheme must be http, https, unix, or unixs: bogus`},
-		{"no port", []string{"--listen-peer-urls", "http://127.0.0.1"}, "", `wrong flag: invalid argument "http://127.0.0.1" for "--listen-peer-urls" flag: URL address does not have the form "host:port": http://127.0.0.1`},
-		{"a name to listen on", []string{"--listen-peer-urls", "http://foo:2380"}, "", "expected IP in URL for binding (http://foo:2380)"},
-		{"TLS", []string{"--listen-peer-urls", "https://127.0.0.1:0"}, "", "needs a certificate: give --peer-cert-file and --peer-key-file, or --peer-auto-tls"},
-		{"no such certificate", []string{"--listen-client-urls", "https://127.0.0.1:0", "--advertise-client-urls", "https://127.0.0.1:0", "--listen-peer-urls", "http://127.0.0.1:0", "--cert-file", "nowhere.pem", "--key-file", "nowhere.key"}, "", "TLS for clients: transport: certificate nowhere.pem with key nowhere.key: open nowhere.pem"},
-		{"listening without advertising", []string{"--listen-client-urls", "http://127.0.0.1:0"}, "", "--advertise-client-urls is required when --listen-client-urls is set explicitly"},
-		{"election and heartbeat", []string{"--election-timeout=200"}, "", "--election-timeout[200ms] should be at least as 5 times as --heartbeat-interval[100ms]"},
-		{"flag and variable", []string{"--name=a"}, "ETCD_NAME=b", `conflicting environment variable "ETCD_NAME" is shadowed by corresponding command-line flag`},
+		{"not a number", []string{"--snapshot-count=x"}, "",
+			`wrong flag: invalid argument "x" for "--snapshot-count" flag`},
+		{"not a URL", []string{"--listen-client-urls", "bogus"}, "",
+			`wrong flag: invalid argument "bogus" for "--listen-client-urls" flag: URL scheme must be http, https, unix, or unixs: bogus`},
+		{"no port", []string{"--listen-peer-urls", "http://127.0.0.1"}, "",
+			`wrong flag: invalid argument "http://127.0.0.1" for "--listen-peer-urls" flag: URL address does not have the form "host:port": http://127.0.0.1`},
+		{"a name to listen on", []string{"--listen-peer-urls", "http://foo:2380"}, "",
+			"expected IP in URL for binding (http://foo:2380)"},
+		{"TLS", []string{"--listen-peer-urls", "https://127.0.0.1:0"}, "",
+			"needs a certificate: give --peer-cert-file and --peer-key-file, or --peer-auto-tls"},
+		{"no such certificate", []string{
+			"--listen-client-urls", "https://127.0.0.1:0", "--advertise-client-urls", "https://127.0.0.1:0",
+			"--listen-peer-urls", "http://127.0.0.1:0", "--cert-file", "nowhere.pem", "--key-file",
+			"nowhere.key",
+		}, "",
+			"TLS for clients: transport: certificate nowhere.pem with key nowhere.key: open nowhere.pem"},
+		{"listening without advertising", []string{"--listen-client-urls", "http://127.0.0.1:0"}, "",
+			"--advertise-client-urls is required when --listen-client-urls is set explicitly"},
+		{"election and heartbeat", []string{"--election-timeout=200"}, "",
+			"--election-timeout[200ms] should be at least as 5 times as --heartbeat-interval[100ms]"},
+		{"flag and variable", []string{"--name=a"}, "ETCD_NAME=b",
+			`conflicting environment variable "ETCD_NAME" is shadowed by corresponding command-line flag`},
 		{"bad variable", nil, "ETCD_SNAPSHOT_COUNT=x", "environment variable ETCD_SNAPSHOT_COUNT: invalid argument"},
-		{"an unsupported flag", []string{"--discovery=http://x"}, "", "not supported: --discovery (name the members in --initial-cluster)"},
-		{"an unknown feature gate", []string{"--feature-gates=Any=true"}, "", `wrong flag: invalid argument "Any=true" for "--feature-gates" flag: unrecognized feature gate: Any`},
+		{"an unsupported flag", []string{"--discovery=http://x"}, "",
+			"not supported: --discovery (name the members in --initial-cluster)"},
+		{"an unknown feature gate", []string{"--feature-gates=Any=true"}, "",
+			`wrong flag: invalid argument "Any=true" for "--feature-gates" flag: unrecognized feature gate: Any`},
 		{"no such file", []string{"--config-file=nowhere.yaml"}, "", "--config-file: open nowhere.yaml"},
 		{"no such logger", []string{"--logger=loud"}, "", `--logger "loud" is none of`},
 		{"log level", []string{"--log-level=loud"}, "", `--log-level "loud" is none of`},
-		{"client port in use", append(free[4:], "--listen-client-urls", busy, "--advertise-client-urls", busy), "", "cannot listen on " + busy},
+		{"client port in use", append(free[4:], "--listen-client-urls", busy, "--advertise-client-urls", busy), "",
+			"cannot listen on " + busy},
 		{"peer port in use", append(free[:4:4], "--listen-peer-urls", busy), "", "cannot listen on " + busy},
-		{"unwritable data directory", append(free, "--data-dir", filepath.Join(os.DevNull, "x")), "", "cannot use data directory " + filepath.Join(os.DevNull, "x")},
-		{"advertised elsewhere", append(free, "--initial-advertise-peer-urls=http://localhost:1"), "", "both must name the same URLs"},
+		{"unwritable data directory", append(free, "--data-dir", filepath.Join(os.DevNull, "x")), "",
+			"cannot use data directory " + filepath.Join(os.DevNull, "x")},
+		{"advertised elsewhere", append(free, "--initial-advertise-peer-urls=http://localhost:1"), "",
+			"both must name the same URLs"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			cmd := command(t, c.args...)
@@ -221,7 +244,8 @@ func TestConfigurationErrorsAreOneLine(t *testing.T) {
 func TestADataDirectoryInUse(t *testing.T) {
 	s := startServer(t)
 	cmd := command(t, "--data-dir", filepath.Join(s.WorkDir, "default.etcd"),
-		"--listen-client-urls", "http://127.0.0.1:0", "--advertise-client-urls", "http://x:1", "--listen-peer-urls", "http://127.0.0.1:0")
+		"--listen-client-urls", "http://127.0.0.1:0", "--advertise-client-urls", "http://x:1",
+		"--listen-peer-urls", "http://127.0.0.1:0")
 	_, stderr, status := finish(t, cmd)
 	require.Equal(t, 1, status)
 	require.Equal(t, 1, strings.Count(stderr, "\n"), "one line: %s", stderr)

@@ -55,7 +55,8 @@ func TestAlarmOutputMatchesDebian(t *testing.T) {
 	} {
 		same(args)
 	}
-	require.Contains(t, command(t, ours, dir, "--endpoints", client, "alarm", "list", "-w", "fields"), `"AlarmType" : "NOSPACE"`)
+	alarms := command(t, ours, dir, "--endpoints", client, "alarm", "list", "-w", "fields")
+	require.Contains(t, alarms, `"AlarmType" : "NOSPACE"`)
 	disarmed := command(t, ours, dir, "--endpoints", client, "alarm", "disarm")
 	require.Regexp(t, `^memberID:\d+ alarm:NOSPACE \nexit status 0$`, disarmed)
 	same("alarm list")

@@ -29,13 +29,20 @@ func TestHintsArePrintedAfterTheResult(t *testing.T) {
 		brief string
 		hints []string // a substring of each expected hint
 	}{
-		{"no member answered", fmt.Errorf("list: %w", &clientv3.UnansweredError{Err: context.DeadlineExceeded, Endpoints: []*clientv3.EndpointError{refused}}),
-			"list: context deadline exceeded", []string{"m1:2379: TLS: the server does not speak TLS on this port → --endpoints=http://"}},
-		{"a write was sent", &clientv3.UnansweredError{Err: context.DeadlineExceeded, MayHaveTakenEffect: true}, "context deadline exceeded", []string{lookFirst}},
-		{"the server has a timeout", rpctypes.ErrTimeout, "etcdserver: request timed out", []string{"start the other members", lookFirst}},
+		{"no member answered", fmt.Errorf("list: %w", &clientv3.UnansweredError{
+			Err:       context.DeadlineExceeded,
+			Endpoints: []*clientv3.EndpointError{refused},
+		}),
+			"list: context deadline exceeded",
+			[]string{"m1:2379: TLS: the server does not speak TLS on this port → --endpoints=http://"}},
+		{"a write was sent", &clientv3.UnansweredError{Err: context.DeadlineExceeded, MayHaveTakenEffect: true},
+			"context deadline exceeded", []string{lookFirst}},
+		{"the server has a timeout", rpctypes.ErrTimeout, "etcdserver: request timed out",
+			[]string{"start the other members", lookFirst}},
 		{"the connection broke", status.Error(codes.Unavailable, "error reading from server: EOF"),
 			"rpc error: code = Unavailable desc = error reading from server: EOF", []string{lookFirst}},
-		{"the server refuses", rpctypes.ErrPermissionDenied, "etcdserver: permission denied", []string{"grant-permission"}},
+		{"the server refuses", rpctypes.ErrPermissionDenied, "etcdserver: permission denied",
+			[]string{"grant-permission"}},
 		{"nothing to add", rpctypes.ErrCompacted, "etcdserver: mvcc: required revision has been compacted", nil},
 	} {
 		require.Equal(t, c.brief, shortText(c.err), c.name)

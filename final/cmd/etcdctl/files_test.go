@@ -23,7 +23,8 @@ func TestSnapshotSaveOverwritesOnlyRegularFiles(t *testing.T) {
 	}
 	require.NoError(t, os.Symlink("file", "x.part"))
 	for _, path := range []string{"link", "directory", "x"} { // a device and a FIFO are not regular files either
-		require.Equal(t, exitBadArgs, run([]string{"--endpoints", loopback.Free(t), "snapshot", "save", path}, nil), "%s", path)
+		args := []string{"--endpoints", loopback.Free(t), "snapshot", "save", path}
+		require.Equal(t, exitBadArgs, run(args, nil), "%s", path)
 	}
 	b, err := os.ReadFile("link")
 	require.NoError(t, err)

@@ -108,7 +108,8 @@ func TestAMirrorWaitsForItsDestination(t *testing.T) {
 		t.Helper()
 		_, err := from.Put(ctx, "a", value)
 		require.NoError(t, err)
-		require.Eventually(t, func() bool { return keysBelow(t, to, "") == "a="+value }, 30*time.Second, time.Millisecond)
+		hasArrived := func() bool { return keysBelow(t, to, "") == "a="+value }
+		require.Eventually(t, hasArrived, 30*time.Second, time.Millisecond)
 	}
 	arrives("1")
 	_, err := etcd.Stop()

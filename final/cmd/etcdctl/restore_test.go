@@ -55,7 +55,11 @@ func TestASnapshotOfALaterVersionIsRestored(t *testing.T) {
 	prints(t, exitSuccess, "snapshot", "restore", savedBy37(t), "--data-dir", dir)
 	e, err := startIn(t, dir)
 	require.NoError(t, err)
-	c, err := clientv3.New(clientv3.Config{Endpoints: []string{e.Clients[0].Addr().String()}, Username: "root", Password: "secret"})
+	c, err := clientv3.New(clientv3.Config{
+		Endpoints: []string{e.Clients[0].Addr().String()},
+		Username:  "root",
+		Password:  "secret",
+	})
 	require.NoError(t, err)
 	defer c.Close()
 	all, err := c.Get(t.Context(), "", clientv3.WithPrefix())
@@ -82,7 +86,8 @@ func TestTheAdviceAfterALostLogKeepsTheKeys(t *testing.T) {
 	require.Error(t, err)
 	advice := regexp.MustCompile(`'etcdctl snapshot restore (.*) --skip-hash-check --data-dir NEW'`).FindStringSubmatch(err.Error())
 	require.NotNil(t, advice, err.Error())
-	require.Less(t, strings.Index(err.Error(), advice[0]), strings.LastIndex(err.Error(), "backup"), "a backup loses more")
+	require.Less(t, strings.Index(err.Error(), advice[0]), strings.LastIndex(err.Error(), "backup"),
+		"the advice must come before the mention of a backup, which loses more data")
 	prints(t, exitSuccess, "snapshot", "restore", advice[1], "--skip-hash-check", "--data-dir", fresh)
 	e, err = startIn(t, fresh)
 	require.NoError(t, err)
@@ -93,7 +98,8 @@ func TestTheAdviceAfterALostLogKeepsTheKeys(t *testing.T) {
 func TestAFailedRestoreLeavesTheDirectoryAsItWas(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, os.Mkdir(filepath.Join(dir, "lost+found"), 0o700))
-	prints(t, exitError, "snapshot", "restore", savedBy37(t), "--data-dir", dir, "--mark-compacted", "--bump-revision", "9223372036854775807")
+	prints(t, exitError, "snapshot", "restore", savedBy37(t), "--data-dir", dir,
+		"--mark-compacted", "--bump-revision", "9223372036854775807")
 	require.DirExists(t, filepath.Join(dir, "lost+found"))
 	prints(t, exitSuccess, "snapshot", "restore", savedBy37(t), "--data-dir", dir)
 }

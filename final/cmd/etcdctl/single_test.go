@@ -64,10 +64,13 @@ func TestCommandsOfLaterVersions(t *testing.T) {
 		{"del a b --range", "1\n"},
 		{"auth status", "Authentication Status: false\nAuthRevision: 1\n"},
 	} {
-		require.Equal(t, c.want, prints(t, exitSuccess, append([]string{"--endpoints", member}, strings.Fields(c.command)...)...), c.command)
+		args := append([]string{"--endpoints", member}, strings.Fields(c.command)...)
+		require.Equal(t, c.want, prints(t, exitSuccess, args...), c.command)
 	}
-	require.Contains(t, prints(t, exitSuccess, "--endpoints", member, "member", "list", "--consistency", "l"), "started, m1")
-	require.Contains(t, prints(t, exitSuccess, "--endpoints", member, "auth", "status", "-w", "fields"), `"Enabled" : false`)
+	members := prints(t, exitSuccess, "--endpoints", member, "member", "list", "--consistency", "l")
+	require.Contains(t, members, "started, m1")
+	authStatus := prints(t, exitSuccess, "--endpoints", member, "auth", "status", "-w", "fields")
+	require.Contains(t, authStatus, `"Enabled" : false`)
 	require.Contains(t, prints(t, exitSuccess, "--endpoints", member, "alarm", "list", "-w", "json"), `{"header":{`)
 	prints(t, exitBadArgs, "--endpoints", member, "get", "a", "--count-only", "--keys-only")
 	prints(t, exitBadConnection, "--endpoints", member, "--user", "a:b", "--auth-jwt-token", "x", "get", "a")
@@ -92,7 +95,8 @@ func TestAnUnknownVariableIsMentionedByNameOnly(t *testing.T) {
 func TestAnUnknownSubcommandIsAnError(t *testing.T) {
 	for _, group := range (&ctl{}).rootCommand().Commands() {
 		if group.HasSubCommands() {
-			require.Equal(t, exitError, run([]string{group.Name(), "promte"}, nil), "rule: an unknown command is no success: etcdctl %s promte", group.Name())
+			require.Equal(t, exitError, run([]string{group.Name(), "promte"}, nil),
+				"an unknown command must fail: etcdctl %s promte", group.Name())
 			require.Contains(t, prints(t, exitSuccess, group.Name()), "USAGE", group.Name())
 		}
 	}
@@ -118,7 +122,7 @@ func TestARestoreCanRaiseTheRevision(t *testing.T) {
 	s, err := mvcc.NewStore(quiet, b, mvcc.Config{})
 	require.NoError(t, err)
 	defer s.Close()
-	require.EqualValues(t, 1002, s.Rev(), "rule: revisions go on above those that clients have seen")
+	require.EqualValues(t, 1002, s.Rev(), "revisions must continue above those that clients have seen")
 	_, err = s.Range(interval.Point([]byte("a")), mvcc.RangeOptions{Rev: 2})
 	require.ErrorIs(t, err, mvcc.ErrCompacted)
 	r, err := s.Range(interval.Point([]byte("a")), mvcc.RangeOptions{})
@@ -135,14 +139,17 @@ func TestAnAlarmWithoutAMember(t *testing.T) {
 	require.NoError(t, err)
 	status, err := client.Status(t.Context(), member)
 	require.NoError(t, err)
-	assert.Equal(t, []string{"alarm:CORRUPT "}, status.Errors, "as 3.4 writes it")
+	assert.Equal(t, []string{"alarm:CORRUPT "}, status.Errors, "the text must match etcd 3.4")
 
 	report := prints(t, exitError, "--endpoints", member, "diagnose")
 	assert.NotContains(t, report, "remove 0")
 	assert.Contains(t, report, "endpoint hashkv")
 
-	as34And37 := []string{"etcdserver: no leader", "alarm:CORRUPT ", "memberID:7 alarm:NOSPACE ", "memberID:7  alarm:CORRUPT"}
-	assert.EqualError(t, alarmsOf(&clientv3.StatusResponse{Errors: as34And37}), "Active Alarm(s): CORRUPT NOSPACE CORRUPT")
+	as34And37 := []string{
+		"etcdserver: no leader", "alarm:CORRUPT ", "memberID:7 alarm:NOSPACE ", "memberID:7  alarm:CORRUPT",
+	}
+	assert.EqualError(t, alarmsOf(&clientv3.StatusResponse{Errors: as34And37}),
+		"Active Alarm(s): CORRUPT NOSPACE CORRUPT")
 }
 
 func TestTablesAlignWideCharacters(t *testing.T) {

@@ -64,7 +64,7 @@ func TestSnapshotCommandsMatchDebian(t *testing.T) {
 	damaged := damage(t, saved)
 	for _, c := range []struct{ name, args string }{
 		{"defaults", saved},
-		{"of three", saved + " --data-dir d3 --name b --initial-cluster a=http://127.0.0.1:1,b=http://127.0.0.1:2,c=http://127.0.0.1:3" +
+		{"one member of three", saved + " --data-dir d3 --name b --initial-cluster a=http://127.0.0.1:1,b=http://127.0.0.1:2,c=http://127.0.0.1:3" +
 			" --initial-advertise-peer-urls http://127.0.0.1:2 --initial-cluster-token x"},
 		{"two URLs, own log", saved + " --data-dir d4 --wal-dir w4 --initial-cluster default=http://127.0.0.1:2,default=http://127.0.0.1:1" +
 			" --initial-advertise-peer-urls http://127.0.0.1:2,http://127.0.0.1:1"},

@@ -38,7 +38,8 @@ func TestOutputWithoutAServerMatchesDebian(t *testing.T) {
 	for _, command := range []string{
 		"get a", "put a b", "del a", "member list", "alarm list", "alarm disarm", "compaction 3", "lease grant 5",
 		"lease revoke 1", "endpoint status", "endpoint status -w json",
-		"endpoint health", "endpoint health -w json", "endpoint hashkv", "endpoint status --cluster", "defrag", "defrag --cluster",
+		"endpoint health", "endpoint health -w json", "endpoint hashkv", "endpoint status --cluster",
+		"defrag", "defrag --cluster",
 		"--endpoints= get a", "--endpoints https://" + address + " get a", "--insecure-transport=false get a",
 	} {
 		t.Run(command, func(t *testing.T) {
@@ -72,14 +73,14 @@ func TestCommandTimeoutLimitsTheFirstResponse(t *testing.T) {
 		go func() { ended <- run(args, nil) }()
 		select {
 		case got := <-ended:
-			require.Equal(t, want, got, "rule: silence is no answer: etcdctl %s", command)
+			require.Equal(t, want, got, "the exit status of etcdctl %s when no server responds", command)
 		case <-time.After(20 * time.Second):
-			t.Fatalf("rule: a stream has --command-timeout for its first answer\netcdctl %s still waits", strings.Join(args, " "))
+			t.Fatalf("etcdctl %s is still waiting for its first response, despite the timeout", strings.Join(args, " "))
 		}
 	}
 	left, err := os.ReadDir(".")
 	require.NoError(t, err)
-	require.Empty(t, left, "a snapshot without data")
+	require.Empty(t, left, "a snapshot that received no data must leave no file")
 }
 
 // A script may start a watch or a lock before the server is up.

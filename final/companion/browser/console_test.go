@@ -26,7 +26,7 @@ type result struct {
 // lastResult returns the console's most recent response.
 func (b *liveTab) lastResult() result {
 	b.t.Helper()
-	b.excuse("/members/console")
+	b.discardErrors("/members/console")
 	return eval[result](b.tab, `(line => {
 	const [Member, Revision] = line.querySelector("small")?.textContent.split(", revision ") ?? [];
 	return {Member, Revision, Text: line.querySelector("samp").textContent, Failed: line.dataset.line === "error"};
@@ -52,7 +52,7 @@ func (b *liveTab) insist(line string) result {
 		if !r.Failed {
 			return r
 		}
-		require.Less(b.t, time.Since(begin), patience, "%s: %s", line, r.Text)
+		require.Less(b.t, time.Since(begin), actionTimeout, "%s: %s", line, r.Text)
 	}
 }
 
@@ -96,7 +96,8 @@ func keysCanBeWrittenReadAndDeleted(t *testing.T, b *liveTab) {
 }
 
 func aLeaseOwnsAKey(t *testing.T, b *liveTab) {
-	granted := regexp.MustCompile(`^lease (\w+) granted with TTL\(600s\)`).FindStringSubmatch(b.insist("lease grant 600").Text)
+	output := b.insist("lease grant 600").Text
+	granted := regexp.MustCompile(`^lease (\w+) granted with TTL\(600s\)`).FindStringSubmatch(output)
 	require.NotNil(t, granted)
 	id := granted[1]
 

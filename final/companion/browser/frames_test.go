@@ -18,7 +18,8 @@ import (
 // misfits is an expression that returns the labels that stick out of the picture's stage, or that contain
 // a missing value such as undefined or NaN.
 const misfits = `(stage => $$(".stage text").filter(text => (box => /undefined|NaN|\[object/.test(text.textContent)
-	|| box.width && (box.left < stage.left - 8 || box.right > stage.right + 8 || box.bottom > stage.bottom + 4))(text.getBoundingClientRect()))
+	|| box.width && (box.left < stage.left - 8 || box.right > stage.right + 8 || box.bottom > stage.bottom + 4))(
+		text.getBoundingClientRect()))
 	.map(text => text.textContent))($(".stage").getBoundingClientRect())`
 
 func recordedScenes(t testing.TB) []string {
@@ -50,7 +51,8 @@ func TestEveryDrawingFits(t *testing.T) {
 				b.resize(size[0], size[1])
 				for step := last; step >= 0; step -= 1 + last/8 {
 					b.showFrame(step, size[0])
-					assert.Empty(t, append(eval[[]string](b, misfits), b.overlaps(".stage text")...), "%s, %v, frame %d", l, size, step)
+					badLabels := append(eval[[]string](b, misfits), b.overlaps(".stage text")...)
+					assert.Empty(t, badLabels, "%s, %v, frame %d", l, size, step)
 				}
 			}
 			if drawing := eval[string](b, `$("[data-drawing]").dataset.drawing`); !judged[drawing] {
@@ -68,7 +70,8 @@ func (b *tab) showFrame(step int, width int64) {
 	b.waitFor(`((slider, stage, drawn) => {
 		if (slider.value !== "%d") { slider.value = %[1]d; slider.dispatchEvent(new Event("input")); }
 		const box = stage.getBoundingClientRect();
-		return innerWidth === %d && ["width", "height"].every(side => Math.abs(drawn.getAttribute(side) - box[side]) < 1);
+		return innerWidth === %d
+			&& ["width", "height"].every(side => Math.abs(drawn.getAttribute(side) - box[side]) < 1);
 	})($(".transport input"), $(".stage"), $("[data-drawing]"))`, step, width)
 }
 
@@ -79,10 +82,16 @@ func TestTheHandleDragsACompaction(t *testing.T) {
 	assert.Equal(t, 2, eval[int](b, `$$("[data-record] .gone").length`))
 
 	at := eval[[2]float64](b, `(box => [box.x + box.width / 2, box.y + box.height / 2])($(".grip").getBoundingClientRect())`)
-	command(b, input.DispatchMouseEvent, input.DispatchMouseEventParams{Type: "mousePressed", X: at[0], Y: at[1], Button: "left", ClickCount: 1})
-	command(b, input.DispatchMouseEvent, input.DispatchMouseEventParams{Type: "mouseMoved", X: 1400, Y: at[1], Button: "left", Buttons: 1})
+	command(b, input.DispatchMouseEvent, input.DispatchMouseEventParams{
+		Type: "mousePressed", X: at[0], Y: at[1], Button: "left", ClickCount: 1,
+	})
+	command(b, input.DispatchMouseEvent, input.DispatchMouseEventParams{
+		Type: "mouseMoved", X: 1400, Y: at[1], Button: "left", Buttons: 1,
+	})
 	b.waitFor(`$(".grip").ariaLabel === "Compact at 5" && $$("[data-record] .gone").length === 3`)
-	command(b, input.DispatchMouseEvent, input.DispatchMouseEventParams{Type: "mouseReleased", X: 1400, Y: at[1], Button: "left"})
+	command(b, input.DispatchMouseEvent, input.DispatchMouseEventParams{
+		Type: "mouseReleased", X: 1400, Y: at[1], Button: "left",
+	})
 
 	b.press("w")
 	b.waitFor(`$('[data-record="2.0"] .broken') && $("#code .cut")`)

@@ -21,10 +21,16 @@ func (b *tab) findings() (found []string) {
 	if !eval[bool](b, `"axe" in window`) {
 		run(b, chromedp.Evaluate[chromedp.Void](axe))
 	}
-	for _, pass := range []struct{ scheme, rules string }{{"dark", `["color-contrast", "link-in-text-block"]`}, {"light", "undefined"}} { // all rules once
+	// Only the rules about colors have to run in both schemes. The value undefined selects all rules.
+	for _, pass := range []struct{ scheme, rules string }{
+		{"dark", `["color-contrast", "link-in-text-block"]`},
+		{"light", "undefined"},
+	} {
 		b.prefer(pass.scheme)
-		found = append(found, eval[[]string](b, fmt.Sprintf(`axe.run({runOnly: %s, resultTypes: ["violations"], preload: false}).then(result =>
-			result.violations.map(v => %q + ": " + v.id + " at " + v.nodes.slice(0, 3).map(n => n.target + ": " + n.failureSummary)))`, pass.rules, pass.scheme))...)
+		script := fmt.Sprintf(`axe.run({runOnly: %s, resultTypes: ["violations"], preload: false})
+			.then(result => result.violations.map(v => %q + ": " + v.id + " at " +
+				v.nodes.slice(0, 3).map(n => n.target + ": " + n.failureSummary)))`, pass.rules, pass.scheme)
+		found = append(found, eval[[]string](b, script)...)
 	}
 	return found
 }

@@ -97,6 +97,8 @@ func TestTheWheelScrollsTheTextFromOverThePicture(t *testing.T) {
 	b := newTab(t, pages)
 	b.open(raftLesson)
 	b.waitSentence("")
-	command(b, input.DispatchMouseEvent, input.DispatchMouseEventParams{Type: "mouseWheel", X: 1100, Y: 400, DeltaX: 1, DeltaY: 300})
+	command(b, input.DispatchMouseEvent, input.DispatchMouseEventParams{
+		Type: "mouseWheel", X: 1100, Y: 400, DeltaX: 1, DeltaY: 300,
+	})
 	b.waitFor(`$("article").scrollTop >= 300`)
 }

@@ -52,8 +52,8 @@ func startCluster(t testing.TB, flags ...string) (http.Handler, *terminal) {
 		t.Skip("there is no chromium on PATH")
 	}
 	program := filepath.Join(t.TempDir(), "cluster.exe")
-	said, err := exec.Command("go", "-C", "../../..", "build", "-o", program, "./final/cmd/cluster").CombinedOutput()
-	require.NoError(t, err, "%s", said)
+	output, err := exec.Command("go", "-C", "../../..", "build", "-o", program, "./final/cmd/cluster").CombinedOutput()
+	require.NoError(t, err, "%s", output)
 
 	cluster := testenv.Command(context.Background(), program, append(flags, "-port", "0", "-lang", "en")...)
 	keyboard, err := cluster.StdinPipe()
@@ -74,7 +74,7 @@ func startCluster(t testing.TB, flags ...string) (http.Handler, *terminal) {
 	// Wait for the first view of the cluster. Until it exists, a page would get an error.
 	require.Eventually(t, func() bool {
 		return strings.HasPrefix(assert.HTTPBody(pages.ServeHTTP, "GET", address.String()+"members/moment", nil), "{")
-	}, patience, 10*time.Millisecond)
+	}, actionTimeout, 10*time.Millisecond)
 	return pages, c
 }
 
@@ -110,9 +110,9 @@ func (b *liveTab) follow() {
 	b.waitFor(`$(".logs .marked") && $('[data-key="/config/color"] .marked')`)
 }
 
-// excuse discards the errors in the browser's console, after checking that all of them are about requests
+// discardErrors clears the errors in the browser's console, after checking that all are about requests
 // to path.
-func (b *liveTab) excuse(path string) {
+func (b *liveTab) discardErrors(path string) {
 	b.t.Helper()
 	for _, text := range b.takeErrors() {
 		assert.Contains(b.t, text, path)
@@ -127,8 +127,8 @@ func TestTheLiveCluster(t *testing.T) {
 	}{
 		{"bootstrap entries are ticks", bootstrapEntriesAreTicks},
 		{"each hop leads to its code", eachHopLeadsToItsCode},
-		{"the address brings back what was seen", theAddressBringsBackWhatWasSeen},
-		{"what is forgotten is said", whatIsForgottenIsSaid},
+		{"the URL restores the view", theURLRestoresTheView},
+		{"the page says what it no longer remembers", forgottenMomentsAreReported},
 		{"no single key harms a member", noSingleKeyHarmsAMember},
 		{"markup from the terminal is text", markupFromTheTerminalIsText},
 		{"bad input is rejected", badInputIsRejected},
@@ -191,7 +191,7 @@ func eachHopLeadsToItsCode(t *testing.T, b *liveTab) {
 	assert.Contains(t, b.text(":target"), "hop.")
 }
 
-func theAddressBringsBackWhatWasSeen(t *testing.T, b *liveTab) {
+func theURLRestoresTheView(t *testing.T, b *liveTab) {
 	const seen = `$$("h1, .followed h2, figcaption, [data-log], [data-member=m2][aria-current]").map(e => e.textContent).join("|")`
 	b.follow()
 	b.waitFor(`$("[data-key] [role=button]")?.dispatchEvent(new Event("click"))`)
@@ -210,13 +210,13 @@ func theAddressBringsBackWhatWasSeen(t *testing.T, b *liveTab) {
 	b.waitFor(`!$(".faults button").disabled && !location.search.includes("at=")`)
 }
 
-func whatIsForgottenIsSaid(t *testing.T, b *liveTab) {
+func forgottenMomentsAreReported(t *testing.T, b *liveTab) {
 	b.open("/en/live?at=1000&hop=x&member=%3Cb%3E")
 	assert.Contains(t, b.text("[role=alert]"), "only the last minute")
 	b.open("/en/live?way=1000&hop=99")
 	assert.Contains(t, b.text("[role=alert]"), "no longer remembers that request")
 	b.waitFor(`$("[data-role=leader]") && !location.search`)
-	b.excuse("/members/way")
+	b.discardErrors("/members/way")
 }
 
 func noSingleKeyHarmsAMember(t *testing.T, b *liveTab) {
@@ -253,19 +253,21 @@ func theServerGoesAndComesBack(_ *testing.T, b *liveTab) {
 	b.waitFor(`$("h1").textContent.includes("The cluster is not responding.") && $$("main .faults button").every(button => button.disabled)`)
 	b.gone.Store(false)
 	b.waitFor(`$("h1").textContent.includes("leads term")`)
-	b.excuse("/members/moment")
+	b.discardErrors("/members/moment")
 }
 
 func aPutSurvivesTheLeader(t *testing.T, b *liveTab) {
 	b.follow()
 	b.pressButton("[data-role=leader] button", `$("header p").textContent.startsWith("Entry")
-		&& $$("[data-role=leader]").length === 1 && $("h1").textContent.startsWith($("[data-role=leader]").dataset.member)`)
+		&& $$("[data-role=leader]").length === 1
+		&& $("h1").textContent.startsWith($("[data-role=leader]").dataset.member)`)
 	b.waitFor(`/leads term.*is down/.test($("h1").textContent) && $("header p").textContent.includes("survived because")`)
 	b.waitFor(`$("[data-log=" + $("[data-role=down]").dataset.member + "]").textContent.includes("put color")`)
 
 	b.pressButton("[data-role=down] button", "true")
 	b.waitFor(`$$("[data-role=follower]").length === 2 && $$("[data-log]").every(log => log.textContent.includes("put color"))`)
-	assert.NotEqual(t, "BUTTON", eval[string](b.tab, `document.activeElement.tagName`), "Start has turned into Kill, and Space would press it")
+	assert.NotEqual(t, "BUTTON", eval[string](b.tab, `document.activeElement.tagName`),
+		"Start has turned into Kill, and Space would press it")
 }
 
 // BenchmarkAPutIsOnTheScreen measures the time from starting etcdctl, which must be on PATH, until the
@@ -281,8 +283,9 @@ func BenchmarkAPutIsOnTheScreen(b *testing.B) {
 		time.Sleep(rand.N(250 * time.Millisecond)) // a put comes at any time between two requests of the page
 		b.StartTimer()
 		begin, value := time.Now(), fmt.Sprint("v", i, ".")
-		said, err := exec.Command("etcdctl", "--endpoints", strings.ReplaceAll(terminal.endpoints, ":", "127.0.0.1:"), "put", "key", value).CombinedOutput()
-		require.NoError(b, err, "%s", said)
+		endpoints := strings.ReplaceAll(terminal.endpoints, ":", "127.0.0.1:")
+		output, err := exec.Command("etcdctl", "--endpoints", endpoints, "put", "key", value).CombinedOutput()
+		require.NoError(b, err, "%s", output)
 		page.waitFor(`$("[data-key=key]")?.textContent.includes(%q)`, value)
 		slowest = max(slowest, time.Since(begin))
 	}

@@ -54,7 +54,8 @@ const watchMotion = `(window.underWay = {}, new MutationObserver(() => {
 			return [left, top, right, bottom].map(Math.round) + getComputedStyle(target).clipPath;
 		});
 		const name = target.closest("[data-thing]")?.dataset.thing;
-		if (new Set(places).size === 3 && !name.startsWith("handle") && target.checkVisibility({visibilityProperty: true})) {
+		if (new Set(places).size === 3 && !name.startsWith("handle")
+			&& target.checkVisibility({visibilityProperty: true})) {
 			(underWay[$(".stage > svg").dataset.drawing ?? "own"] ??= []).push(name);
 		}
 	}

@@ -64,7 +64,8 @@ func TestTheContentsAndTheSearchLoadOnDemand(t *testing.T) {
 		t.Cleanup(release)
 
 		b.open(aWalk)
-		assert.NotRegexp(t, "contents|search|index", eval[string](b, `performance.getEntries().map(e => e.name).join()`))
+		fetched := eval[string](b, `performance.getEntries().map(e => e.name).join()`)
+		assert.NotRegexp(t, "contents|search|index", fetched)
 		b.press(key + "wal") // what is typed during the wait must not be lost
 		assert.Equal(t, "Loading…", b.text("dialog[open] [role=status]"))
 		release()

@@ -67,7 +67,8 @@ func TestAWallByDraggingAndByKeyboard(t *testing.T) {
 	b.waitStep(40)
 	eval[any](b, `["pointerdown", "pointermove", "pointerup"].forEach((type, i) => {
 		const clientY = $("[data-node=S3]").getBoundingClientRect().y - 20;
-		$(".stage").dispatchEvent(new PointerEvent(type, {bubbles: true, isPrimary: true, clientX: 50 + 150 * i, clientY}));
+		$(".stage").dispatchEvent(new PointerEvent(type,
+			{bubbles: true, isPrimary: true, clientX: 50 + 150 * i, clientY}));
 	})`)
 	b.waitFor(`$(".stage .wall") && location.search.includes("partition+1+2+5&")`)
 

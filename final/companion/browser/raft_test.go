@@ -47,7 +47,8 @@ func (b *tab) stepBy(button string, times int) (pictures []string) {
 	// The clicks are sent in batches, so that no single call exceeds the timeout.
 	for len(pictures) < times {
 		pictures = append(pictures, eval[[]string](b, fmt.Sprintf(
-			`Array.from({length: %d}, () => { const before = %s; $(%q).click(); return before; })`, min(times-len(pictures), 40), seen, button))...)
+			`Array.from({length: %d}, () => { const before = %s; $(%q).click(); return before; })`,
+			min(times-len(pictures), 40), seen, button))...)
 	}
 	return pictures
 }
@@ -195,7 +196,8 @@ func TestACueChoosesAViewOfRaft(t *testing.T) {
 	b.resize(1280, 720)
 
 	b.openRaftCue("2.1-odd", "Two nodes of four")
-	assert.Equal(t, []string{"1 left: stops", "2 left: stops", "3 left: works"}, b.onStage("[data-cluster] .end.strong"))
+	assert.Equal(t, []string{"1 left: stops", "2 left: stops", "3 left: works"},
+		b.onStage("[data-cluster] .end.strong"))
 
 	b.openRaftCue("2.2", "S2 has confirmed entry 2")
 	assert.Equal(t, []string{"S1 ✓", "S2 ✓"}, b.onStage(".votes .ballot"), "the reply of S3 is still on its way")
@@ -267,7 +269,7 @@ func TestReadingMovesPictureAndCode(t *testing.T) {
 	before := eval[string](b, seen)
 	b.open(b.address())
 	b.waitStep(91)
-	assert.Equal(t, before, eval[string](b, seen), "the address brings it back")
+	assert.Equal(t, before, eval[string](b, seen), "the URL must restore the picture")
 }
 
 func TestEveryCueHasItsPicture(t *testing.T) {
@@ -283,8 +285,10 @@ func TestEveryCueHasItsPicture(t *testing.T) {
 			cue := "$$('.cue')[" + strconv.Itoa(i) + "]"
 			b.waitSentence(eval[string](b, cue+".click() ?? "+cue+".textContent"))
 			assert.Empty(t, b.overlaps(".stage text"), "%s, cue %d", id, i+1)
-			assert.True(t, eval[bool](b, `!`+cue+`.dataset.mark || !!$(".stage :is(.marked, .noticed, .broken)")`), "%s, cue %d marks nothing", id, i+1)
-			assert.True(t, eval[bool](b, "!"+cue+`.dataset.code || $("#code .now").checkVisibility()`), "%s, cue %d", id, i+1)
+			assert.True(t, eval[bool](b, `!`+cue+`.dataset.mark || !!$(".stage :is(.marked, .noticed, .broken)")`),
+				"%s, cue %d marks nothing", id, i+1)
+			assert.True(t, eval[bool](b, "!"+cue+`.dataset.code || $("#code .now").checkVisibility()`),
+				"%s, cue %d", id, i+1)
 		}
 	}
 }
@@ -326,7 +330,10 @@ func TestActingInThePastBeginsABranch(t *testing.T) {
 
 func TestTheRaftPagesAreAccessible(t *testing.T) {
 	b := newTab(t, pages)
-	for _, address := range []string{replication + "?scene=figure8&step=92#stop4", "/zh-TW/playground?nodes=9&step=20"} {
+	for _, address := range []string{
+		replication + "?scene=figure8&step=92#stop4",
+		"/zh-TW/playground?nodes=9&step=20",
+	} {
 		b.resize(1440, 900)
 		b.open(address)
 		b.waitSentence("")

@@ -44,7 +44,8 @@ func TestTheSite(t *testing.T) {
 	require.NoError(t, site.Write(dir, site.Options{Root: "."}, io.Discard))
 
 	for _, test := range []func(*testing.T){
-		TestTheFrontDoorPlaysARecording, TestTheFrontDoorOffersToContinue, TestSearchByKeyboard, TestKeysMoveThroughStopsAndWalks, TestReadingMovesPictureAndCode,
+		TestTheFrontDoorPlaysARecording, TestTheFrontDoorOffersToContinue, TestSearchByKeyboard,
+		TestKeysMoveThroughStopsAndWalks, TestReadingMovesPictureAndCode,
 		TestFigure8WithAndWithoutItsRule, TestFaultsByMouseAndByKeyboard, TestActingInThePastBeginsABranch,
 		TestThePlaygroundRunsThroughActions, TestAMovingMessageCanBeDelayedAndDropped, TestALongRunContinuesToItsLimit,
 		TestTheHandleDragsACompaction, TestALectureNeedsOnlyThePicture, TestAWalkCanBeReadWithoutJavaScript,
@@ -110,13 +111,17 @@ func theEntryPageFollowsTheBrowser(t *testing.T) {
 		"de":         "",
 	} {
 		run(b, chromedp.Navigate("about:blank"))
-		command(b, emulation.SetUserAgentOverride, emulation.SetUserAgentOverrideParams{UserAgent: "test", AcceptLanguage: languages})
+		command(b, emulation.SetUserAgentOverride, emulation.SetUserAgentOverrideParams{
+			UserAgent: "test", AcceptLanguage: languages,
+		})
 		eval[string](b, fmt.Sprintf(`location.href = %q`, b.server.URL+below))
 		b.waitFor(`location.pathname === %q && $("main")`, below+page)
 	}
 
 	// The short address of the game also keeps its query.
-	command(b, emulation.SetUserAgentOverride, emulation.SetUserAgentOverrideParams{UserAgent: "test", AcceptLanguage: "zh"})
+	command(b, emulation.SetUserAgentOverride, emulation.SetUserAgentOverrideParams{
+		UserAgent: "test", AcceptLanguage: "zh",
+	})
 	eval[string](b, fmt.Sprintf(`location.href = %q`, b.server.URL+below+"game/?level=read"))
 	b.waitFor(`location.href.includes(%q) && $("main")`, below+"zh-CN/game.html?level=read")
 }
@@ -229,11 +234,16 @@ func startNginx(t *testing.T, root string) http.Handler {
 	address, err := loopback.FreeAddr()
 	require.NoError(t, err)
 	work := t.TempDir()
-	require.NoError(t, os.WriteFile(work+"/nginx.conf", fmt.Appendf(nil, `daemon off; master_process off; pid pid; events {}
+	config := fmt.Appendf(nil, `daemon off; master_process off; pid pid; events {}
 		http { include /etc/nginx/mime.types; access_log off; server { listen %s; root %s; }
-		client_body_temp_path t; proxy_temp_path t; fastcgi_temp_path t; uwsgi_temp_path t; scgi_temp_path t; }`, address, root), 0o600))
+		client_body_temp_path t; proxy_temp_path t; fastcgi_temp_path t; uwsgi_temp_path t; scgi_temp_path t; }`,
+		address, root)
+	require.NoError(t, os.WriteFile(work+"/nginx.conf", config, 0o600))
 	testenv.Launch(t, &testenv.Process{Binary: program, Args: []string{"-p", work, "-c", "nginx.conf", "-e", "log"}})
-	require.Eventually(t, func() bool { _, err := http.Head("http://" + address); return err == nil }, patience, 10*time.Millisecond)
+	require.Eventually(t, func() bool {
+		_, err := http.Head("http://" + address)
+		return err == nil
+	}, actionTimeout, 10*time.Millisecond)
 
 	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: address})
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -241,6 +251,7 @@ func startNginx(t *testing.T, root string) http.Handler {
 			proxy.ServeHTTP(w, r)
 			return
 		}
-		http.Redirect(w, r, (&url.URL{Path: below + site.FileOf(r.URL), RawQuery: r.URL.RawQuery}).String(), http.StatusFound)
+		file := &url.URL{Path: below + site.FileOf(r.URL), RawQuery: r.URL.RawQuery}
+		http.Redirect(w, r, file.String(), http.StatusFound)
 	})
 }

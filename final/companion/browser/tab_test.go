@@ -28,7 +28,7 @@ import (
 
 // actionTimeout limits one action in the browser. It allows for a busy machine, and only a failing test
 // waits this long.
-const patience = 30 * time.Second
+const actionTimeout = 30 * time.Second
 
 // All tests share these.
 var (
@@ -61,7 +61,11 @@ func findChromium() (string, error) {
 }
 
 func startChromium(program string) (stop func()) {
-	options := []chromedp.ExecAllocatorOption{chromedp.ExecPath(program), chromedp.DisableGPU, chromedp.Flag("no-sandbox", os.Geteuid() == 0)} // root has no sandbox
+	options := []chromedp.ExecAllocatorOption{
+		chromedp.ExecPath(program),
+		chromedp.DisableGPU,
+		chromedp.Flag("no-sandbox", os.Geteuid() == 0), // The sandbox does not work for root.
+	}
 	chromium, stop = chromedp.NewContext(context.Background(), chromedp.WithAllocatorOptions(options...))
 	if err := chromedp.Do(chromium); err != nil {
 		panic(err)
@@ -105,7 +109,7 @@ func newTab(t testing.TB, handler http.Handler) *tab {
 		closeTab()
 		b.server.Close()
 	})
-	require.NoError(t, chromedp.Listen(ctx, b.hear))
+	require.NoError(t, chromedp.Listen(ctx, b.recordError))
 	b.resize(1440, 900)
 	b.prefer("light")
 	return b
@@ -122,7 +126,7 @@ func (b *tab) subtest(name string, test func(*testing.T)) {
 }
 
 // recordError handles an event from the browser, and remembers it if it reports an error.
-func (b *tab) hear(event any) {
+func (b *tab) recordError(event any) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	switch e := event.(type) {
@@ -151,7 +155,7 @@ func (b *tab) takeErrors() (errors []string) {
 // run performs a chromedp action and returns its result. It fails the test if the action fails.
 func run[T any](b *tab, action chromedp.Action[T]) T {
 	b.t.Helper()
-	ctx, cancel := context.WithTimeout(b.ctx, patience)
+	ctx, cancel := context.WithTimeout(b.ctx, actionTimeout)
 	defer cancel()
 	result, err := chromedp.Run(ctx, action)
 	require.NoError(b.t, err)
@@ -178,7 +182,7 @@ func eval[T any](b *tab, expression string) T {
 // meanwhile.
 func (b *tab) waitFor(format string, args ...any) {
 	b.t.Helper()
-	ctx, cancel := context.WithTimeout(b.ctx, patience)
+	ctx, cancel := context.WithTimeout(b.ctx, actionTimeout)
 	defer cancel()
 	condition := fmt.Sprintf(format, args...)
 	try := chromedp.Evaluate[bool](`new Promise(requestAnimationFrame).then(() => {`+shorthand+
@@ -191,7 +195,7 @@ func (b *tab) waitFor(format string, args ...any) {
 			last = err
 		}
 	}
-	b.t.Fatalf("this did not come true: %s\nat %s; last error: %v", condition, b.address(), last)
+	b.t.Fatalf("timed out waiting for: %s\nat %s; last error: %v", condition, b.address(), last)
 }
 
 // open loads a path such as /en/. It reloads the page even if the path differs from the current one only
@@ -210,7 +214,7 @@ func (b *tab) open(path string) {
 	require.Eventually(b.t, func() bool {
 		loaded, _ := chromedp.Run(b.ctx, hasLoaded) // fails while one page replaces the other
 		return loaded
-	}, patience, 10*time.Millisecond, path)
+	}, actionTimeout, 10*time.Millisecond, path)
 }
 
 // address returns the current URL in the form that open accepts.

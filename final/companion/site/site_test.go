@@ -44,7 +44,8 @@ var smallProject = fstest.MapFS{
 }
 
 func newSite(t *testing.T) site {
-	return site{dir: t.TempDir(), pages: companion.New(companion.Options{Project: smallProject, Site: true}), cited: new([]string)}
+	pages := companion.New(companion.Options{Project: smallProject, Site: true})
+	return site{dir: t.TempDir(), pages: pages, cited: new([]string)}
 }
 
 // read returns the text of a file of the site, and decompresses it if necessary.
@@ -160,7 +161,10 @@ func TestCitedFilesOfEtcdComeWithTheirLicense(t *testing.T) {
 		s := site{dir: t.TempDir(), pages: pages, cited: new([]string)}
 		require.NoError(t, s.savePages(project, lang.English))
 
-		for _, file := range []string{"code/etcd/v3.3.8/raft/doc.go.gzipped", "en/etcd/v3.3.8/LICENSE.html", "en/etcd/v3.3.8/NOTICE.html"} {
+		for _, file := range []string{
+			"code/etcd/v3.3.8/raft/doc.go.gzipped", "en/etcd/v3.3.8/LICENSE.html",
+			"en/etcd/v3.3.8/NOTICE.html",
+		} {
 			_, err := os.Stat(filepath.Join(s.dir, file))
 			assert.Equal(t, withEtcd, err == nil, file)
 		}

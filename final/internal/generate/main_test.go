@@ -39,7 +39,10 @@ func repository() fstest.MapFS {
 		"## Try it\n\n~~~\ngo run ./x\n~~~\n\n~~~\ngrows\n~~~\n\nLook.\n\n"+
 		"## 1. A · log/log.go ~Log.Append~\n\nOne.\n\n## 2. B · log/log.go ~Log.term~\n<!-- code: term -->\n\nTwo.\n\n"+
 		"## How this project differs from etcd\n\nLittle.\n\n## Think\n\n1. Why?\n\n<details><summary>Answer</summary>\n\nSo.\n\n</details>\n", "~", "`")
-	zh := strings.NewReplacer("Try it", "試試看", "How this project differs from etcd", "本專案與etcd的不同", "Think", "想一想", "Answer", "答案", "One.", "一個訊息。", "Why?", "為什麼？").Replace(en)
+	zh := strings.NewReplacer(
+		"Try it", "試試看", "How this project differs from etcd", "本專案與etcd的不同",
+		"Think", "想一想", "Answer", "答案", "One.", "一個訊息。", "Why?", "為什麼？",
+	).Replace(en)
 	const lesson = "# Raft\n\nBegin.\n\n## A log\n\n<!-- excerpt%s -->\n\n<!-- figure: It grows.%s -->\n"
 	const guide = "# Questions\n\n<!-- generated questions -->\n<!-- end -->\n"
 	return fstest.MapFS{
@@ -109,8 +112,10 @@ func TestAnOutdatedStopIsReported(t *testing.T) {
 	for _, c := range []struct{ file, old, new, want string }{
 		{"ch02/log/log.go", "Append()", "Grow()", "en/2.2.md:19: log/log.go declares no Log.Append"},
 		{"ch02/book/en/2.2.md", "code: term", "code: gone", `en/2.2.md:23: the code has no lines "gone"`},
-		{walk.BridgeFile, "log.Log.term", "log.Log.last", "en/2.2.md:23: add a row with log.Log.term to " + walk.BridgeFile},
-		{"ch02/book/en/2.2.md", "Two.", "Two.\n\n<!-- cue: It grows. | log | grown | | Append() -->", `en/2.2.md:28: the code has no lines "Append()"`},
+		{walk.BridgeFile, "log.Log.term", "log.Log.last",
+			"en/2.2.md:23: add a row with log.Log.term to " + walk.BridgeFile},
+		{"ch02/book/en/2.2.md", "Two.", "Two.\n\n<!-- cue: It grows. | log | grown | | Append() -->",
+			`en/2.2.md:28: the code has no lines "Append()"`},
 	} {
 		top := repository()
 		edit(top, c.file, c.old, c.new)

@@ -33,7 +33,8 @@ func TestASceneIsRecordedOnlyWhenItIsOutOfDate(t *testing.T) {
 	require.False(t, changeAndRecord(nil), "nothing has changed")
 	require.False(t, changeAndRecord(output{"ch02/log/log_test.go": []byte("package log")}), "only a test has changed")
 	require.True(t, changeAndRecord(output{recorded: []byte("{}")}), "the recording was edited")
-	require.True(t, changeAndRecord(output{"ch02/log/picture.go": picture(`{"n": 2}`)}), "an imported package has changed")
+	require.True(t, changeAndRecord(output{"ch02/log/picture.go": picture(`{"n": 2}`)}),
+		"an imported package has changed")
 
 	// A scene that fails does not replace its recording.
 	require.NoError(t, write(output{"ch02/log/picture.go": picture(`{"failure": "no leader"}`)}))

@@ -80,7 +80,8 @@ var ownName = strings.NewReplacer("简体", "")
 
 // TestAllTextsCanBeSimplified checks every file that can contain Chinese text for the reader.
 func TestAllTextsCanBeSimplified(t *testing.T) {
-	names := glob(t, append(chineseDocuments, walk.BridgeFile, walk.CommentsFile, "labs/*/*.json", "labs/[0-9]*/*_test.go", "ch*/demo/*/testdata/*.txt", "final/companion/pages/*")...)
+	names := glob(t, append(chineseDocuments, walk.BridgeFile, walk.CommentsFile, "labs/*/*.json",
+		"labs/[0-9]*/*_test.go", "ch*/demo/*/testdata/*.txt", "final/companion/pages/*")...)
 	require.NoError(t, fs.WalkDir(os.DirFS("."), ".", func(name string, _ fs.DirEntry, err error) error {
 		if name == ".cache" { // a release leaves the source of other modules there
 			return fs.SkipDir

@@ -103,7 +103,8 @@ func TestTheServerStandsAlone(t *testing.T) {
 			paths := strings.Fields(line)
 			for _, imported := range paths[1:] {
 				if notOfTheServer.MatchString(imported) {
-					t.Errorf("on %s, %s imports %s: move what the server needs out of that folder", system, paths[0], imported)
+					t.Errorf("on %s, %s imports %s: move what the server needs out of that folder",
+						system, paths[0], imported)
 				}
 			}
 		}
@@ -120,9 +121,12 @@ func partsOfTheServer(packages []string) (parts []string) {
 }
 
 func TestPartsOfTheServer(t *testing.T) {
-	require.Equal(t, []string{"insideetcd/ch07-server/apply", "insideetcd/ch08-client/v3rpc"}, partsOfTheServer([]string{
+	packages := []string{
 		"fmt", "insideetcd/ch01-intro/ids", "insideetcd/ch07-server/apply", "insideetcd/ch08-client/v3rpc",
-		"insideetcd/ch08-client/v3rpc/stub"}))
+		"insideetcd/ch08-client/v3rpc/stub",
+	}
+	want := []string{"insideetcd/ch07-server/apply", "insideetcd/ch08-client/v3rpc"}
+	require.Equal(t, want, partsOfTheServer(packages))
 }
 
 // violations returns one line for each import that breaks a rule.
@@ -218,7 +222,7 @@ func TestTheImportRuleCanFail(t *testing.T) {
 			Imports: []string{"insideetcd/ch03-etcdraft/raftpb"}}, ""},
 		{"the log uses raft", goPackage{ImportPath: "insideetcd/ch05-wal-snap/wal",
 			Imports: []string{"insideetcd/ch03-etcdraft/raft"}}, "raft's messages only"},
-		{"a command of that chapter does", goPackage{ImportPath: "insideetcd/ch05-wal-snap/cmd/raftexample", Name: "main",
+		{"a command of ch05 uses raft", goPackage{ImportPath: "insideetcd/ch05-wal-snap/cmd/raftexample", Name: "main",
 			Imports: []string{"insideetcd/ch03-etcdraft/raft"}}, ""},
 		{"the transport uses raft's small types", goPackage{ImportPath: "insideetcd/ch04-rafthttp/rafthttp",
 			Imports: []string{"insideetcd/ch03-etcdraft/raft"}}, ""},

@@ -25,7 +25,8 @@ func TestAChapterShowsTheBook(t *testing.T) {
 	inChapters := glob(t, "ch*/*.go")
 	atTheTop, _ := fs.Glob(os.DirFS("."), "*.go")
 	for _, name := range append(inChapters, atTheTop...) {
-		assert.Equal(t, path.Dir(name)+"/main.go", name, "only the main.go of a chapter is outside of a package's folder")
+		assert.Equal(t, path.Dir(name)+"/main.go", name,
+			"only the main.go of a chapter is outside of a package's folder")
 	}
 }
 

@@ -179,9 +179,9 @@ func Open() {}
 		{"a cell too many", table + "| 3.1 | `raft/log.go` | `Log` | x |\n", "4 cells under 3 columns"},
 		{"a file in the text is gone", table + "\nStart with `raft/node.go`.\n", "no file raft/node.go"},
 		{"a folder in the text is gone", table + "\nStart with `quorum/`.\n", "no file quorum/"},
-		{"a file is no folder", table + "\nStart with `raft/log.go/`.\n", "no file raft/log.go/"},
+		{"a file is named as a folder", table + "\nStart with `raft/log.go/`.\n", "no file raft/log.go/"},
 		{"no table", "# Chapter 3\n", "no table"},
-		{"a table in a code block is none", "```\n" + table + "```\n", "no table"},
+		{"a table in a code block does not count", "```\n" + table + "```\n", "no table"},
 	} {
 		got := misnamed(top, "ch03-x/REFERENCE.md", c.text)
 		if c.want == "" {

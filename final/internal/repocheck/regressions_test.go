@@ -39,7 +39,8 @@ func TestRegressionsAreListed(t *testing.T) {
 				continue
 			}
 			for _, named := range namedRegression.FindAllStringSubmatch(line, -1) {
-				require.True(t, listed[named[1]], "%s names regression %s, which final/REGRESSIONS.md does not list", path, named[1])
+				require.True(t, listed[named[1]],
+					"%s names regression %s, which final/REGRESSIONS.md does not list", path, named[1])
 			}
 		}
 		return err

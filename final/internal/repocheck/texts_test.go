@@ -30,7 +30,8 @@ func TestTextsSayTheSame(t *testing.T) {
 		if err != nil || d.IsDir() || !strings.HasSuffix(path, ".go") {
 			return err
 		}
-		if inLab, _ := filepath.Match("labs/[0-9]*/*", filepath.ToSlash(path)); strings.HasSuffix(path, "_test.go") && !inLab {
+		inLab, _ := filepath.Match("labs/[0-9]*/*", filepath.ToSlash(path))
+		if strings.HasSuffix(path, "_test.go") && !inLab {
 			return nil
 		}
 		file, err := parser.ParseFile(files, path, nil, parser.SkipObjectResolution)
@@ -159,7 +160,8 @@ var (
 func verbs(format string) (all []string) {
 	argument := 0
 	for _, m := range verb.FindAllStringSubmatch(format, -1) {
-		if argument++; m[2] != "" {
+		argument++
+		if m[2] != "" {
 			argument, _ = strconv.Atoi(m[2])
 		}
 		all = append(all, fmt.Sprint(argument, m[1], m[3]))

@@ -91,7 +91,8 @@ func TestEveryBugOfEtcdIsListed(t *testing.T) {
 			}
 		}
 		for link, count := range bugs {
-			assert.Equal(t, count, strings.Count(list, link), "links that end in %s, in the last section of QUESTIONS (%s)", link, l)
+			assert.Equal(t, count, strings.Count(list, link),
+				"links that end in %s, in the last section of QUESTIONS (%s)", link, l)
 		}
 	}
 }
@@ -243,7 +244,8 @@ func TestWalksShowWhatTheirCommandsPrint(t *testing.T) {
 		return
 	}
 	built := programs{t.TempDir()}
-	english, chinese := walksIn(t, lang.English), slices.Concat(walksIn(t, lang.Traditional), walksIn(t, lang.Simplified))
+	english := walksIn(t, lang.English)
+	chinese := slices.Concat(walksIn(t, lang.Traditional), walksIn(t, lang.Simplified))
 	for _, w := range english {
 		name := w.ID
 		if w.IsLesson() {
@@ -294,7 +296,8 @@ func compareRuns(t *testing.T, built programs, w walk.Walk, runs []walk.Run) {
 		}
 		output := built.run(t, run.Command, w.In, limit)
 		assert.NotEmpty(t, run.Outputs, "%s:%d: show some of the output", w.File(), run.Line)
-		assert.Less(t, strings.Count(output, "\n"), longestOutput, "%s:%d: lines that the command prints", w.File(), run.Line)
+		assert.Less(t, strings.Count(output, "\n"), longestOutput,
+			"%s:%d: the command prints too many lines", w.File(), run.Line)
 		compareOutput(t, w, run, output)
 	}
 	if byHand != nil {
@@ -325,7 +328,8 @@ func compareOutput(t *testing.T, w walk.Walk, run walk.Run, output string) {
 	if run.Planted() != "" {
 		allowed = 18
 	}
-	assert.LessOrEqual(t, printed-shown, allowed, "%s:%d: lines that the lesson does not show\n%s", w.File(), run.Line, output)
+	assert.LessOrEqual(t, printed-shown, allowed,
+		"%s:%d: the lesson leaves out too many lines of the output\n%s", w.File(), run.Line, output)
 }
 
 // countLines counts the lines of an output, except those that are empty or stand for omitted lines.

@@ -47,7 +47,8 @@ func TestAPasswordIsHiddenAndEchoIsRestored(t *testing.T) {
 				password, err := AskHidden(bufio.NewReader(os.Stdin), "")
 				got <- fmt.Sprint(password, " ", err)
 			}()
-			require.Eventually(t, func() bool { return !echoes() }, 20*time.Second, time.Millisecond, "the password is shown")
+			require.Eventually(t, func() bool { return !echoes() }, 20*time.Second, time.Millisecond,
+				"echo must be turned off while the password is typed")
 			user(keyboard)
 			require.Equal(t, want, <-got)
 			require.True(t, echoes())

@@ -19,6 +19,6 @@ func TestUnreachableMeansThatNoMemberAnswered(t *testing.T) {
 	cluster := func(errs ...error) error { return &clientv2.ClusterError{Errors: errs} }
 	require.True(t, unreachable(cluster(refused, refused)))
 	require.True(t, unreachable(context.DeadlineExceeded))
-	require.False(t, unreachable(cluster(refused, io.EOF)), "a member that answers may do for a command")
+	require.False(t, unreachable(cluster(refused, io.EOF)), "a member that responds is reachable")
 	require.False(t, unreachable(clientv2.Error{Code: clientv2.ErrorCodeUnauthorized}))
 }

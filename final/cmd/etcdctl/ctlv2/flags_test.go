@@ -35,7 +35,9 @@ func TestFlagsMayFollowArguments(t *testing.T) {
 }
 
 func TestRolePathsAreCanonicalizedLikeTheServers(t *testing.T) {
-	for given, want := range map[string]string{"a": "/a", "/a/": "/a/", "/a//b*": "/a/b*", "*": "/*", "/": "/", "a/../b": "/b"} {
+	for given, want := range map[string]string{
+		"a": "/a", "/a/": "/a/", "/a//b*": "/a/b*", "*": "/*", "/": "/", "a/../b": "/b",
+	} {
 		require.Equal(t, want, canonical(given))
 	}
 }

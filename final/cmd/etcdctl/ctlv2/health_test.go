@@ -16,7 +16,12 @@ import (
 // unhealthyCluster serves /v2/members and the members' health checks. Each member is described by a list
 // of words, one for each of its client URLs. The word selects what that URL responds with.
 func unhealthyCluster(t *testing.T, members ...string) *httptest.Server {
-	answers := map[string]string{"well": `{"health":"true"}`, "old": `{"health":true}`, "ill": `{"health":"false"}`, "mad": "?"}
+	answers := map[string]string{
+		"well": `{"health":"true"}`,
+		"old":  `{"health":true}`,
+		"ill":  `{"health":"false"}`,
+		"mad":  "?",
+	}
 	mux := http.NewServeMux()
 	server := httptest.NewServer(mux)
 	t.Cleanup(server.Close)

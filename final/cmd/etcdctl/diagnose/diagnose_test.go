@@ -30,8 +30,10 @@ func TestFsyncTimeIsThe99thPercentile(t *testing.T) {
 	}{
 		{"no such metric", "etcd_server_has_leader 1\n", 0, false},
 		{"no fsync yet", line("0.001", 0) + line("+Inf", 0), 0, false},
-		{"one of a hundred is slow", line("0.001", 99) + line("0.512", 100) + line("+Inf", 100), time.Millisecond, true},
-		{"two of a hundred are", line("0.001", 98) + line("0.512", 100) + line("+Inf", 100), 512 * time.Millisecond, true},
+		{"one of a hundred is slow", line("0.001", 99) + line("0.512", 100) + line("+Inf", 100),
+			time.Millisecond, true},
+		{"two of a hundred are slow", line("0.001", 98) + line("0.512", 100) + line("+Inf", 100),
+			512 * time.Millisecond, true},
 		{"slower than any bound", line("0.001", 0) + line("+Inf", 1), math.MaxInt64, true},
 	} {
 		got, ok := fsyncTime(c.metrics)
@@ -63,9 +65,12 @@ func TestCompareMembers(t *testing.T) {
 		{"all is well", []*visit{m1(), member("m2:2379", 1, 2, "3.4.45")}, "", ""},
 		{"two clusters", []*visit{m1(), member("x:2379", 9, 2, "3.4.23")}, "cluster", "--endpoints"},
 		{"half an upgrade", []*visit{m1(), member("m2:2379", 1, 2, "3.5.1")}, "versions", "finish the upgrade"},
-		{"a member was not asked", []*visit{known(&pb.Member{ID: 1, Name: "m1"}, &pb.Member{ID: 2, Name: "m2", ClientURLs: []string{"http://m2:2379"}})},
-			"members", "--endpoints=http://m2:2379"},
-		{"a member never started", []*visit{known(&pb.Member{ID: 1, Name: "m1"}, &pb.Member{ID: 0xab})}, "members", "etcdctl member remove ab"},
+		{"a member was not asked", []*visit{known(
+			&pb.Member{ID: 1, Name: "m1"},
+			&pb.Member{ID: 2, Name: "m2", ClientURLs: []string{"http://m2:2379"}},
+		)}, "members", "--endpoints=http://m2:2379"},
+		{"a member never started", []*visit{known(&pb.Member{ID: 1, Name: "m1"}, &pb.Member{ID: 0xab})},
+			"members", "etcdctl member remove ab"},
 		{"no space", []*visit{alarmed}, "alarms", "etcdctl compaction 7 "},
 	} {
 		var bad Report
@@ -82,12 +87,13 @@ func TestCompareMembers(t *testing.T) {
 		require.Equal(t, c.step, bad[0].Step, c.name)
 		require.Contains(t, bad[0].Advice, c.advice, c.name)
 	}
-	require.Empty(t, compareMembers([]*visit{{endpoint: "down:1"}}), "no answer, nothing to compare")
+	require.Empty(t, compareMembers([]*visit{{endpoint: "down:1"}}), "an unreachable member is not compared")
 }
 
 func TestAdviceForWrappedErrors(t *testing.T) {
 	require.Contains(t, Advice(fmt.Errorf("put: %w", rpctypes.ErrNoSpace)), "defrag")
-	require.Contains(t, Advice(&clientv3.EndpointError{Step: clientv3.StepConnect, Err: clientv3.ErrSilent}), "firewall")
+	silent := &clientv3.EndpointError{Step: clientv3.StepConnect, Err: clientv3.ErrSilent}
+	require.Contains(t, Advice(silent), "firewall")
 	require.Empty(t, Advice(errors.New("something else")))
 	require.Empty(t, Advice(nil))
 }
@@ -100,7 +106,7 @@ func TestClockAndDiskChecks(t *testing.T) {
 		metrics     string
 		clock, disk Outcome // empty if there is no such finding
 	}{
-		{"as here", 0, "", OK, ""},
+		{"the clocks agree", 0, "", OK, ""},
 		{"an hour behind", time.Hour, "", Failed, ""},
 		{"an hour ahead", -time.Hour, "", Failed, ""},
 		{"a slow disk", 0, slow, OK, Warning},
