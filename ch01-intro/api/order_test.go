@@ -36,7 +36,7 @@ func TestCompareIsWrittenInFieldNumberOrder(t *testing.T) {
 }
 
 // A member of a oneof is written even when it is zero: "version equals 0" is a valid compare.
-func TestChosenZeroIsWritten(t *testing.T) {
+func TestAZeroOneofMemberIsWritten(t *testing.T) {
 	c := &etcdserverpb.Compare{TargetUnion: &etcdserverpb.Compare_Version{}}
 	got, err := c.MarshalVTStrict()
 	require.NoError(t, err)

@@ -54,7 +54,7 @@ func TestDoctorRefusesAWrongCommandLine(t *testing.T) {
 	}
 }
 
-func TestTheDiskAndTheTimeouts(t *testing.T) {
+func TestDoctorJudgesDiskLatencyAndTimeouts(t *testing.T) {
 	const ms = time.Millisecond
 	for _, c := range []struct {
 		name                     string

@@ -39,7 +39,7 @@ func TestALongValueIsTruncated(t *testing.T) {
 
 // The test simulates a queue that is full for a minute, with 1,000 failures each second. The incident
 // must be reported only when it begins and when it ends.
-func TestAnIncidentIsLoggedTwice(t *testing.T) {
+func TestAnIncidentIsLoggedAtItsStartAndEnd(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var s Incident
 		logged := 0

@@ -15,7 +15,7 @@ import (
 
 // The test sends the same random requests to two stores, and rebuilds one of them with Restore after
 // every request. Both must respond alike, although the rebuilt one keeps only what was not compacted.
-func TestARestoredStoreRespondsAsBeforeAndHasForgottenWhatWasCompacted(t *testing.T) {
+func TestARestoredStoreRespondsLikeTheOriginal(t *testing.T) {
 	whole, restored, random := model.New(), model.New(), rand.New(rand.NewPCG(1, 0))
 	for i := range 2000 {
 		request := draw.Request(random, whole, draw.Options{})

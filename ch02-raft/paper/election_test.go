@@ -96,7 +96,7 @@ func TestAVoteSurvivesACrash(t *testing.T) {
 
 // The server first learns of term 5 from another message, and only then votes. The vote must be saved
 // even though the term does not change along with it.
-func TestAVoteCanBeSavedInAnOldTerm(t *testing.T) {
+func TestAVoteIsSavedEvenIfTheTermIsUnchanged(t *testing.T) {
 	c := newCluster(t, 3)
 	c.Ask(Message{From: 2, To: 1, Term: 5, Body: &AppendEntriesReply{}})
 	require.EqualValues(t, 5, c.disks[1].CurrentTerm, "any message with a higher term updates the saved term")

@@ -8,7 +8,7 @@ import (
 
 // A server that was cut off rejoins the cluster. It deposes the leader unless PreVote is on
 // (book §2.5.3).
-func TestAServerReturnsFromAPartition(t *testing.T) {
+func TestPreVoteKeepsARejoiningServerFromDisrupting(t *testing.T) {
 	for _, preVote := range []bool{false, true} {
 		c := newCluster(t, 3, func(cfg *Config) { cfg.PreVote = preVote })
 		c.Elect(1)

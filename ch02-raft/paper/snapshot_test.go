@@ -51,7 +51,7 @@ func TestALateSnapshotChangesNothing(t *testing.T) {
 	require.EqualValues(t, 4, s.commitIndex)
 }
 
-func TestASnapshotOfEntriesAlreadyInTheLog(t *testing.T) {
+func TestASnapshotOfKnownEntriesKeepsTheLog(t *testing.T) {
 	c := newCluster(t, 3)
 	c.Logs(1, 1, 1, 1, 1)
 	c.Ask(Message{
@@ -122,7 +122,7 @@ func TestOnlyAppliedEntriesAreCompacted(t *testing.T) {
 
 // The leader and the follower compact their logs independently, so an append can begin with entries that
 // the follower's snapshot already covers.
-func TestAnAppendThatBeginsInsideTheSnapshot(t *testing.T) {
+func TestAnAppendMayOverlapTheSnapshot(t *testing.T) {
 	c := newCluster(t, 3)
 	s := c.Elect(1)
 	c.Fill(1, 1, 5)

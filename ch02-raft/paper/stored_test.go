@@ -84,7 +84,7 @@ func TestInvalidConfigurationsAreRefused(t *testing.T) {
 // A crash in the middle of a save can leave entries from a new term on disk before the term itself has
 // been written. The server has acknowledged neither those entries nor a vote in that term, so it adopts
 // the term when it restarts.
-func TestASaveThatWasCutShort(t *testing.T) {
+func TestAServerRecoversFromAPartialSave(t *testing.T) {
 	c := newCluster(t, 3)
 	c.disks[1] = &Stored{CurrentTerm: 4, VotedFor: 2, Entries: []Entry{{Index: 1, Term: 5}}}
 	c.Restart(1)

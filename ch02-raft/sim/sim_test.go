@@ -180,7 +180,7 @@ func TestActionsAndRatesAsText(t *testing.T) {
 
 // The case has hundreds of actions on five servers, but one crash is enough to make this engine refuse
 // its disk. Shrink should remove the other actions.
-func TestShrinkLeavesWhatMatters(t *testing.T) {
+func TestShrinkRemovesIrrelevantActions(t *testing.T) {
 	engine := toy{"refuses its disk"}
 	for seed := uint64(1); seed < 20; seed++ {
 		c := Draw("toy", 5, seed)

@@ -94,7 +94,7 @@ func TestRegression_R4_NoCampaignOverAChangeThatIsBeingApplied(t *testing.T) {
 
 // The application may compact applied entries before it calls Advance. Raft then cannot search those
 // entries for configuration changes, and does not need to.
-func TestACampaignAfterACompactionBeforeAdvance(t *testing.T) {
+func TestANodeCampaignsAfterCompactingBeforeAdvance(t *testing.T) {
 	c := newTestCluster(t, 3)
 	c.elect(1)
 	c.propose(1, "a", "b")

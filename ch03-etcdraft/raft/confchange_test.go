@@ -36,13 +36,13 @@ func TestConfChangeTakesEffectWhenApplied(t *testing.T) {
 }
 
 // For a change that it refuses, the application calls ApplyConfChange with NodeID 0.
-func TestRefusedByTheApplication(t *testing.T) {
+func TestAConfChangeRefusedByTheApplicationIsANoOp(t *testing.T) {
 	m := startMember(t)
 	cs := m.rn.ApplyConfChange(pb.ConfChange{})
 	require.Equal(t, pb.ConfState{Voters: []uint64{1}}, *cs)
 }
 
-func TestVersionsKeepTheirEntryType(t *testing.T) {
+func TestEachConfChangeVersionHasItsEntryType(t *testing.T) {
 	v1 := pb.ConfChange{ID: 7, Type: pb.ConfChangeAddLearnerNode, NodeID: 2, Context: []byte("c")}
 	for _, row := range []struct {
 		cc   pb.ConfChangeI

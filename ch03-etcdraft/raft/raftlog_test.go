@@ -67,7 +67,7 @@ func TestRaftLogTerm(t *testing.T) {
 	require.False(t, l.matchTerm(6, 1))
 }
 
-func TestRaftLogMarks(t *testing.T) {
+func TestRaftLogTracksCommittedAndApplied(t *testing.T) {
 	l := halfStored(noLimit)
 	require.EqualValues(t, 3, l.applied, "the entries in the snapshot were applied")
 	require.Nil(t, l.nextEnts())
@@ -86,7 +86,7 @@ func TestRaftLogMarks(t *testing.T) {
 	require.NotPanics(t, func() { l.append(ents(7, 3)) }, "7 was not committed")
 }
 
-func TestRaftLogPages(t *testing.T) {
+func TestRaftLogPaginatesCommittedEntries(t *testing.T) {
 	size := uint64(ents(4, 1)[0].Size())
 	l := halfStored(size + 1)
 	l.commitTo(7)

@@ -238,7 +238,7 @@ func TestInvariantsAreAsserted(t *testing.T) {
 }
 
 // etcd's Advance ignores its argument, so some callers pass an empty Ready.
-func TestAdvanceKnowsWhatWasHandedOut(t *testing.T) {
+func TestAdvanceIgnoresItsArgument(t *testing.T) {
 	c := newTestCluster(t, 3)
 	c.elect(1)
 	c.propose(1, "a", "b")

@@ -183,7 +183,7 @@ func TestHTTP(t *testing.T) {
 	})
 }
 
-func TestHTTPARemovedMemberSaysSo(t *testing.T) {
+func TestHTTPARemovedMemberRespondsWithGone(t *testing.T) {
 	inVirtualTime(t, func(s *servers) {
 		out := s.waitForLeader()
 		other, third := out%3+1, (out+1)%3+1

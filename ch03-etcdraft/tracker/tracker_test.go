@@ -72,7 +72,7 @@ func TestRegression_R7_MatchStaysBelowNext(t *testing.T) {
 	}
 }
 
-func TestTheWindowIsARing(t *testing.T) {
+func TestInflightsReusesItsRingBuffer(t *testing.T) {
 	in := NewInflights(3, 0)
 	for round := range uint64(20) {
 		first := 3 * round

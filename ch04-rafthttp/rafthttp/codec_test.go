@@ -110,7 +110,7 @@ func TestWhatIsEncodedIsDecoded(t *testing.T) {
 
 // If a stream is truncated, the decoder returns all complete messages and then an error. That error is
 // io.EOF only if the stream ends exactly between two messages.
-func TestAStreamCutAnywhere(t *testing.T) {
+func TestATruncatedStreamYieldsOnlyWholeMessages(t *testing.T) {
 	messages := []pb.Message{
 		appendAfter(10, 2, 3, entries(11, 3, 2, 9)...), appendAfter(12, 3, 3, entries(13, 3, 3, 9)...),
 		linkHeartbeat,

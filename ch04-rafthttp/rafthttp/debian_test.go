@@ -230,7 +230,7 @@ func (n *node) streaming(to ids.ID) bool {
 	return n.tr.Channel(to, pb.MsgApp) == ChannelMsgApp && n.tr.Channel(to, pb.MsgHeartbeat) == ChannelMessage
 }
 
-// Debian's etcd and our transport must give the same responses to requests like those in TestAnswers.
+// Debian's etcd and our transport must give the same responses to requests like those in TestHandlerResponses.
 func TestResponsesMatchDebiansEtcd(t *testing.T) {
 	d := startWithDebian(t, mix{theirs: 1})
 	d.awaitReady()
@@ -332,7 +332,7 @@ func (d *mixed) ask(r *http.Request, url string) answer {
 }
 
 // Debian's members respond to probes with the current time, in the format that this package parses.
-func TestDebiansProbe(t *testing.T) {
+func TestDebiansEtcdRespondsToProbes(t *testing.T) {
 	d := startWithDebian(t, mix{theirs: 1})
 	d.awaitReady()
 	got := d.ask(&http.Request{Method: "GET", URL: at(ProbingPrefix), Header: http.Header{}}, d.theirs[0].peer)

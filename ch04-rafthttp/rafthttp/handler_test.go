@@ -50,7 +50,7 @@ func withLength(m pb.Message) string {
 
 // Status codes and texts are those of etcd 3.4.23 (see TestResponsesMatchDebiansEtcd), unless
 // the row says otherwise.
-func TestAnswers(t *testing.T) {
+func TestHandlerResponses(t *testing.T) {
 	vote := pb.Message{Type: pb.MsgVote, From: 0xb, To: 0xa, Term: 1}
 	snap := pb.Message{
 		Type:     pb.MsgSnap,

@@ -19,7 +19,7 @@ import (
 
 // Every certificate between the root and the client is checked for revocation. A revocation list is
 // ignored only if it comes from a different, known CA.
-func TestRegression_A5_WhichListsCount(t *testing.T) {
+func TestRegression_A5_WhichRevocationListsApply(t *testing.T) {
 	root, second := testcert.NewCA(t, "root"), testcert.NewCA(t, "second")
 	// The intermediate CA lacks the key usage cRLSign.
 	intermediate := root.NewCA(t, "between", func(c *x509.Certificate) { c.KeyUsage = x509.KeyUsageCertSign })

@@ -14,7 +14,7 @@ import (
 // power at every step of saving it. Afterward the log must be readable, and must be either the old log
 // or a prefix of the new one. etcd 3.4 writes the entries before the HardState that makes the snapshot
 // valid. If it crashes between the two, its log has a gap and the member does not start.
-func TestACrashWhileASnapshotAndEntriesAreSaved(t *testing.T) {
+func TestACrashDuringASnapshotSaveLeavesAReadableLog(t *testing.T) {
 	received := raftpb.Snapshot{Data: []byte("pairs"), Metadata: raftpb.SnapshotMetadata{Index: 100, Term: 5}}
 	var newEntries []raftpb.Entry
 	for i := uint64(101); i <= 103; i++ {

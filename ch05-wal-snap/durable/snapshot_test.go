@@ -53,7 +53,7 @@ func TestSavesContinueWhileASnapshotIsWritten(t *testing.T) {
 // While a member is still writing the file of its own snapshot, a snapshot arrives from the leader. The
 // member's own snapshot is therefore recorded between the record of the leader's snapshot and the
 // HardState that commits it. The test cuts the power at each later disk call.
-func TestASnapshotIsRecordedLate(t *testing.T) {
+func TestALateSnapshotRecordDoesNotHideANewerSnapshot(t *testing.T) {
 	for calls := range 12 {
 		for seed := range uint64(20) {
 			disk := simdisk.New(seed)

@@ -67,7 +67,7 @@ func TestADirectoryIsNotASnapshot(t *testing.T) {
 	require.EqualValues(t, 30, got.Metadata.Index)
 }
 
-func TestNothingToSaveOrLoad(t *testing.T) {
+func TestEmptySnapshotsAndMissingDirectories(t *testing.T) {
 	dir := t.TempDir()
 	s := New(nil, dir)
 	require.NoError(t, s.SaveSnap(raftpb.Snapshot{}))
@@ -172,7 +172,7 @@ func TestAChecksumOfZeroIsValid(t *testing.T) {
 }
 
 // The partial file that a crash in SaveSnap leaves behind must not be loaded as a snapshot.
-func TestHalfWrittenSnapshotHasAnotherName(t *testing.T) {
+func TestAHalfWrittenSnapshotIsIgnored(t *testing.T) {
 	s, dir := saved(t)
 	require.NoError(t, os.WriteFile(filepath.Join(dir, TempPrefix+"."+FileName(1, 40)+".part"), []byte("half"), 0o600))
 	got, err := s.Load()

@@ -126,7 +126,7 @@ func TestSegmentNameSkipsPastASnapshotFromTheLeader(t *testing.T) {
 
 // The name and head of a new segment must reflect the last index and state in the log, even if an
 // earlier process saved them.
-func TestCutAfterAReopenKnowsStateAndIndex(t *testing.T) {
+func TestCutAfterAReopenKeepsStateAndIndex(t *testing.T) {
 	reopened := func() *WAL {
 		w := newLog(t, 2048)
 		require.NoError(t, w.Save(state(4, 7, 2), []raftpb.Entry{entry(1, 4), entry(2, 4), entry(3, 4)}))

@@ -58,7 +58,7 @@ func dropPrivileges() error {
 }
 
 // The member was started as the wrong user and cannot access the log. Each error must name the path.
-func TestNoPermission(t *testing.T) {
+func TestPermissionErrorsNameThePath(t *testing.T) {
 	dir := childDir(t)
 	if os.Getenv("WAL_TEST_DIR") == "" {
 		w, err := Create(quiet, dir, member)

@@ -109,7 +109,7 @@ func TestForeignMetadataIsRefused(t *testing.T) {
 }
 
 // The log's path is a regular file, or a directory that contains no log.
-func TestNoLog(t *testing.T) {
+func TestAPathWithoutALogIsAnError(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "wal")
 	require.NoError(t, os.WriteFile(file, []byte("notes"), 0o600))
 	_, err := Open(quiet, file, walpb.Snapshot{})
@@ -126,7 +126,7 @@ func TestNoLog(t *testing.T) {
 
 // When the disk is full, Save returns an error and so does every later Save. Once space has been freed,
 // a restarted member must find everything that was acknowledged.
-func TestFullDisk(t *testing.T) {
+func TestAFullDiskLosesNothingAcknowledged(t *testing.T) {
 	for capacity := int64(2000); capacity <= 20_000; capacity += 500 {
 		disk := steadyDisk()
 		disk.SetCapacity(capacity)

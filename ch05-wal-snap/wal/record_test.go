@@ -26,7 +26,7 @@ func TestRecordOf31BytesTakesOneByteOfPadding(t *testing.T) {
 	require.Len(t, frame, 8+32)
 }
 
-func TestSplitLengthInvertsLengthField(t *testing.T) {
+func TestFrameSizeRoundTrips(t *testing.T) {
 	for n := range 5000 {
 		field, _ := encodeFrameSize(n)
 		got, pad, ok := decodeFrameSize(field)

@@ -17,7 +17,7 @@ func zeros(n int) []byte { return make([]byte, n) }
 
 func join(parts ...[]byte) []byte { return bytes.Join(parts, nil) }
 
-func TestTorn(t *testing.T) {
+func TestIsTornEntry(t *testing.T) {
 	// The record begins at a sector boundary, so its length field is in the previous sector.
 	const offset = 1024 - 8
 	frame := frameOf(1600)

@@ -156,7 +156,7 @@ func TestReaderNeedsNoLockAndCannotWrite(t *testing.T) {
 	require.Equal(t, raftpb.HardState{}, c.state)
 }
 
-func TestOneProcessAtATime(t *testing.T) {
+func TestAnOpenLogIsLocked(t *testing.T) {
 	w := newLog(t, 4096)
 	_, err := Open(quiet, w.dir, walpb.Snapshot{})
 	require.ErrorIs(t, err, fileutil.ErrLocked)

@@ -362,14 +362,14 @@ func TestAddressSpaceSufficesForTheQuota(t *testing.T) {
 	}
 }
 
-func TestFileInUse(t *testing.T) {
+func TestOpenRefusesALockedFile(t *testing.T) {
 	b := newTestBackend(t)
 	_, err := Open(Config{Path: b.cfg.Path, LockTimeout: time.Millisecond, Logger: quiet})
 	require.ErrorIs(t, err, ErrInUse)
 	require.ErrorContains(t, err, b.cfg.Path+" is locked; stop the other process")
 }
 
-func TestOpenRefuses(t *testing.T) {
+func TestOpenRefusesBadFilesAndOptions(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "db")
 	_, err := Open(Config{Path: path, FreelistType: "tree"})

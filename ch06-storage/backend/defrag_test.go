@@ -122,7 +122,7 @@ func TestRegression_S3_CrashInDefragLosesNothingAndInventsNothing(t *testing.T) 
 
 // The writer adds more data between two steps than one step copies. The defragmentation must still
 // finish, and the writer must wait if it gets too far ahead.
-func TestAWriterThatIsFasterThanTheCopy(t *testing.T) {
+func TestDefragFinishesDespiteAFastWriter(t *testing.T) {
 	for _, c := range []struct {
 		pairs int // written between two steps; each pair is as large as a chunk
 		waits bool

@@ -142,7 +142,7 @@ func TestAReadOnlyFileIsRefused(t *testing.T) {
 }
 
 // If the path is a directory, Open says so in a one-line error.
-func TestThePathIsNotAFile(t *testing.T) {
+func TestOpenRefusesADirectory(t *testing.T) {
 	_, err := backend.Open(backend.Config{Path: t.TempDir(), Logger: slog.New(slog.DiscardHandler)})
 	require.ErrorContains(t, err, "is a directory")
 	require.Less(t, strings.Count(err.Error(), "\n"), 1)

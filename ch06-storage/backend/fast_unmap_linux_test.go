@@ -23,7 +23,7 @@ func mappedBytes(t *testing.T) (n int) {
 
 // A starting member reads a large bucket once from beginning to end. The pages must not stay resident,
 // but the slices that were read must remain valid until the transaction ends.
-func TestReadingEverythingTakesNoMemory(t *testing.T) {
+func TestForEachUnmapsPagesThatItHasRead(t *testing.T) {
 	const pairs, size = 24 << 10, 3 << 10
 	b := newTestBackend(t)
 	for i := range pairs {

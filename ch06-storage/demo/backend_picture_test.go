@@ -63,7 +63,7 @@ func TestThePagesPictureHasThePrintedPages(t *testing.T) {
 	require.Equal(t, wantTrees, frames["power cut"].Trees)
 }
 
-func TestTheStripsHaveThePrintedSizes(t *testing.T) {
+func TestTheSizePictureMatchesTheOutput(t *testing.T) {
 	frames, printed := framesOf[struct {
 		Pages int
 		Ink   [][2]int

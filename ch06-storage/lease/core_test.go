@@ -98,9 +98,9 @@ func (m *model) demote() {
 	}
 }
 
-// TestCoreDoesWhatTheModelDoes runs random operations on a core and on the model. After each one, it
+// TestCoreAgreesWithModel runs random operations on a core and on the model. After each one, it
 // compares their results and leases, and checks the core's invariants.
-func TestCoreDoesWhatTheModelDoes(t *testing.T) {
+func TestCoreAgreesWithModel(t *testing.T) {
 	for seed := range uint64(300) {
 		if err := randomLife(seed, 300); err != nil {
 			t.Fatalf("%v\nreplay: randomLife(%d, 300)", err, seed)
@@ -243,7 +243,7 @@ func TestLeasesAreEqualOnAllMembers(t *testing.T) {
 }
 
 // The expected results are those of etcd 3.4.23 with a minimum TTL of 2 seconds.
-func TestGrantAnswersAs34(t *testing.T) {
+func TestGrantMatchesEtcd34(t *testing.T) {
 	for _, row := range []struct {
 		name    string
 		id      ID
@@ -282,7 +282,7 @@ func TestGrantAnswersAs34(t *testing.T) {
 	}
 }
 
-func TestABrokenInvariantPanicsWithItsNumbers(t *testing.T) {
+func TestABrokenInvariantPanics(t *testing.T) {
 	c := newCore(2)
 	l, err := c.grant(7, 10, start)
 	require.NoError(t, err)

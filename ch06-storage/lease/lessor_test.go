@@ -97,7 +97,7 @@ func TestLeasesAreListedInTheOrderOfTheirExpiry(t *testing.T) {
 	})
 }
 
-func TestAtMostThousandASecondAreOffered(t *testing.T) {
+func TestExpiredLeasesAreRateLimited(t *testing.T) {
 	inBubble(t, Config{}, func(t *testing.T, m *member) {
 		for id := range ID(2600) {
 			m.grant(id+1, 2)
@@ -297,7 +297,7 @@ func TestTheServerSetsTheConsistentIndexWithTheRecord(t *testing.T) {
 	})
 }
 
-func TestCheckpointsAreAgreedOn(t *testing.T) {
+func TestCheckpointsAreProposedAndCleared(t *testing.T) {
 	for _, persist := range []bool{false, true} {
 		inBubble(t, Config{CheckpointPersist: persist}, func(t *testing.T, m *member) {
 			m.withCheckpoints()
@@ -353,7 +353,7 @@ func TestCheckpointsAreSentInBatches(t *testing.T) {
 
 // A checkpoint waits while there is no quorum. Demote must not wait for it, because the goroutine
 // that calls Demote may be the one that would apply the checkpoint.
-func TestADemotionEndsACheckpointUnderWay(t *testing.T) {
+func TestADemotionCancelsAPendingCheckpoint(t *testing.T) {
 	var logged strings.Builder
 	synctest.Test(t, func(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "db")

@@ -28,7 +28,7 @@ func recorded(t *testing.T) (path string) {
 }
 
 // Lease records from etcd 3.4 must be readable, and must be written back with the same bytes.
-func TestRecordsOf34(t *testing.T) {
+func TestRecordsFromEtcd34RoundTrip(t *testing.T) {
 	m := startMember(t, recorded(t), Config{CheckpointPersist: true})
 	defer m.stop()
 	written := m.records()
@@ -59,7 +59,7 @@ func TestAShortTTLOnDiskIsRaisedToTheMinimum(t *testing.T) {
 	require.EqualValues(t, 15, m.Lookup(7).TTL)
 }
 
-func TestADamagedRecordIsRefusedByName(t *testing.T) {
+func TestADamagedRecordErrorNamesTheLease(t *testing.T) {
 	for _, row := range []struct{ name, key, value, want string }{
 		{"short key", "\x00\x07", "", "lease 0007 is damaged (its key has 2 bytes, want 8)"},
 		{"invalid protobuf", "\x00\x00\x00\x00\x00\x00\x00\x07", "\x08", "lease 0000000000000007 is damaged (unexpected EOF)"},

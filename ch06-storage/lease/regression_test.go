@@ -24,7 +24,7 @@ import (
 // The leader is paused just after its server has received an offer to revoke a lease. Meanwhile,
 // another leader may renew the lease. When the server resumes and learns of the election, the lessor
 // must report that the offer is no longer valid.
-func TestRegression_L1_AnOfferFromBeforeAPauseIsRecognised(t *testing.T) {
+func TestRegression_L1_AnOfferFromBeforeAPauseIsInvalid(t *testing.T) {
 	inBubble(t, Config{}, func(t *testing.T, m *member) {
 		m.grant(1, 10)
 		sleep(11 * time.Second)
@@ -43,7 +43,7 @@ func TestRegression_L1_AnOfferFromBeforeAPauseIsRecognised(t *testing.T) {
 
 // Clients renew a lease at about the time it expires, while the server revokes expired leases. If a
 // renewal succeeds, the lease must live for its whole TTL from then on.
-func TestRegression_L2_ARenewalThatSucceedsLeavesALease(t *testing.T) {
+func TestRegression_L2_ASuccessfulRenewalKeepsTheLease(t *testing.T) {
 	inBubble(t, Config{}, func(t *testing.T, m *member) {
 		const ttl = 2
 		var renewals atomic.Int64

@@ -15,7 +15,7 @@ import (
 
 // Range must return the same records with and without framing or values, and both inside and outside a
 // write transaction. The keys are put in random order.
-func TestAListIsTheSameInEveryForm(t *testing.T) {
+func TestRangeResultsAgreeAcrossOptions(t *testing.T) {
 	m := newMember(t)
 	random := rand.New(rand.NewPCG(3, 4))
 	last := map[string]string{}
@@ -69,7 +69,7 @@ func TestAListIsTheSameInEveryForm(t *testing.T) {
 }
 
 // Copying the result of a range takes a fixed number of allocations, however many records it has.
-func TestAListIsCopiedOnce(t *testing.T) {
+func TestRangeResultsAreCopiedOnce(t *testing.T) {
 	records := make([]mvccpb.RawKeyValue, 1000)
 	revs := make([]Revision, len(records))
 	for i := range records {

@@ -8,7 +8,7 @@ import (
 
 // A watcher that is only a little behind must be served even while new watchers that are far behind
 // keep arriving.
-func TestAPassReadsEachRevisionOnce(t *testing.T) {
+func TestNewWatchersDoNotStarveOthers(t *testing.T) {
 	s := newWatched(t)
 	s.limits = syncLimits{watchers: 1, far: chunkLimit{bytes: 1}, near: chunkLimit{bytes: 1}}
 	for range 20 {

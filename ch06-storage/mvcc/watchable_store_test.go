@@ -32,7 +32,7 @@ func inBubble(t *testing.T, fn func(t *testing.T, s *watched)) {
 // The receiver takes responses once a second while there are ten puts a second, so its watcher becomes
 // a victim, then unsynced, and finally synced again. Another stream must not be affected, and in the
 // end the slow receiver must have every event too.
-func TestASlowReceiver(t *testing.T) {
+func TestASlowReceiverGetsEveryEvent(t *testing.T) {
 	inBubble(t, func(t *testing.T, s *watched) {
 		s.limits.far, s.limits.near = chunkLimit{bytes: 1000, deliveries: 100}, chunkLimit{bytes: 1000, deliveries: 100}
 		slow, quick := s.stream().roomFor(3000), s.stream()
@@ -65,7 +65,7 @@ func TestASlowReceiver(t *testing.T) {
 }
 
 // A receiver that never takes responses must use no more memory than its stream's limit.
-func TestAReceiverThatNeverReads(t *testing.T) {
+func TestAStuckReceiverUsesBoundedMemory(t *testing.T) {
 	inBubble(t, func(t *testing.T, s *watched) {
 		stuck, other := s.stream().roomFor(10_000), s.stream()
 		for range 100 {
@@ -381,7 +381,7 @@ func TestARestoreWakesTheSyncLoop(t *testing.T) {
 	})
 }
 
-func TestOpenWatchableRefusesWhatOpenRefuses(t *testing.T) {
+func TestWatchableStoreRefusesADamagedBackend(t *testing.T) {
 	s := newWatched(t)
 	tx := s.b.BatchTx()
 	tx.Lock()
@@ -400,9 +400,9 @@ func TestHubRefusesAGap(t *testing.T) {
 		func() { h.commit(7, nil, nil) })
 }
 
-// TestGroupAgainstAList changes a group and a list of watchers in the same way, and compares
+// TestWatcherGroupAgreesWithAList changes a group and a list of watchers in the same way, and compares
 // them.
-func TestGroupAgainstAList(t *testing.T) {
+func TestWatcherGroupAgreesWithAList(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		g, list := newWatcherGroup(), []*watcher{}
 		t.Repeat(map[string]func(*rapid.T){

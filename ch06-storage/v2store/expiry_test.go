@@ -120,7 +120,7 @@ func TestEqualExpiriesAreOrderedByPath(t *testing.T) {
 }
 
 // The heap must hold the right expiry times after every kind of change to a node.
-func TestWhatChangesAnExpiry(t *testing.T) {
+func TestTheExpiryHeapTracksEveryChange(t *testing.T) {
 	s := newStore(func() time.Time { return morning }, "/1")
 	do := func(e *Event, err error) {
 		t.Helper()

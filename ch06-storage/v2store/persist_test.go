@@ -127,7 +127,7 @@ func TestACloneDoesNotChange(t *testing.T) {
 func withoutFreeSlots(saved []byte) string { return strings.ReplaceAll(string(saved), ",null", "") }
 
 // Any UTF-8 text in names and values must survive saving and recovery.
-func TestTextSurvives(t *testing.T) {
+func TestUTF8TextSurvivesRecovery(t *testing.T) {
 	s := New("/1")
 	for _, text := range []string{
 		"\x00\x01\x7f", "\t\r\n", `"\'`, "<&>", "\u2028\u2029", "日本", "😀", "\ufffd", " ", "%2F", "...",
@@ -145,9 +145,9 @@ func TestTextSurvives(t *testing.T) {
 	require.Equal(t, before, after)
 }
 
-// TestWhatIsNotSavable shows why CheckSavable is needed. Without it, a recovered store could differ
+// TestCheckSavableRejectsUnrecoverableInput shows why CheckSavable is needed. Without it, a recovered store could differ
 // from the original.
-func TestWhatIsNotSavable(t *testing.T) {
+func TestCheckSavableRejectsUnrecoverableInput(t *testing.T) {
 	s := New("/1")
 	for _, text := range []string{"\xff", "a\xc3"} {
 		require.True(t, IsCode(CheckSavable("/1/"+text, ""), EcodeInvalidField))

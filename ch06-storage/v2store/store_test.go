@@ -152,7 +152,7 @@ func TestAnExpiryBeforeTheYear2000IsPermanent(t *testing.T) {
 }
 
 // Different spellings of a path must refer to the same node.
-func TestAPathIsCleanedOnce(t *testing.T) {
+func TestPathsAreCleaned(t *testing.T) {
 	s := New("/1")
 	e, err := s.Set("1//a/./x/../b/", false, "v", TTLOptionSet{})
 	require.NoError(t, err)

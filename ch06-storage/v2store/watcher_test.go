@@ -242,7 +242,7 @@ func TestConcurrentWatchersAndWriter(t *testing.T) {
 }
 
 // A receiver that is blocked on a watcher's channel wakes up when an event happens.
-func TestAWatchWaits(t *testing.T) {
+func TestAnEventWakesTheReceiver(t *testing.T) {
 	s := New("/1")
 	w := watch(t, s, "/1/a", false, false, 0)
 	events := make(chan *Event)

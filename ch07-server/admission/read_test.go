@@ -32,7 +32,7 @@ func TestAReadFailsIfItsPermissionIsRevokedMidway(t *testing.T) {
 }
 
 // A long read must finish even if an operator keeps changing permissions.
-func TestARequestReadsOnceWhileTheAuthStoreChanges(t *testing.T) {
+func TestAReadIsNotRepeatedWhenTheAuthStoreChanges(t *testing.T) {
 	m := started(t)
 	m.makeAccounts()
 	m.enableAuth()
@@ -48,7 +48,7 @@ func TestAuthenticationIsEnabledDuringARead(t *testing.T) {
 	require.ErrorIs(t, err, auth.ErrPermissionDenied)
 }
 
-func TestFreshnessDecidesWhetherAMemberCatchesUp(t *testing.T) {
+func TestOnlyALinearizableReadCatchesUp(t *testing.T) {
 	m, lagging := oneLagsBehind(t)
 	m.commit(put("k", "1"))
 

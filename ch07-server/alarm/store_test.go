@@ -130,7 +130,7 @@ func TestAnAlarmLastsUntilItIsDeactivated(t *testing.T) {
 	require.Empty(t, m.onDisk())
 }
 
-func TestTheListIsSortedAndACopy(t *testing.T) {
+func TestGetReturnsASortedCopy(t *testing.T) {
 	m := newMember(t)
 	for _, id := range []ids.ID{300, 2, 1 << 63, 40} {
 		m.Activate(0, id, corrupt)

@@ -141,7 +141,7 @@ func TestATransactionReadsItsOwnWritesButComparesTheStateBefore(t *testing.T) {
 	require.Equal(t, "<none>", m.value("k"))
 }
 
-func TestATransactionWithAWrongOperationChangesNothing(t *testing.T) {
+func TestATransactionWithAnInvalidOperationChangesNothing(t *testing.T) {
 	for name, wrong := range map[string]struct {
 		op  *pb.RequestOp
 		err error
@@ -201,7 +201,7 @@ func TestACompareOfARangeMustHoldForEveryKey(t *testing.T) {
 	require.False(t, applyCompare(m.kv, all))
 }
 
-func TestRangeOrdersFiltersAndCuts(t *testing.T) {
+func TestRangeSortsFiltersAndLimits(t *testing.T) {
 	m := newMember(t)
 	for _, kv := range [][2]string{{"a", "3"}, {"b", "1"}, {"c", "2"}, {"a", "2"}} { // revisions 2 to 5
 		m.put(kv[0], kv[1])

@@ -14,7 +14,7 @@ import (
 
 // A long list of key-value pairs is sent straight from the buffer that it was read into. The bytes must be
 // the same as those that the generated encoder produces.
-func TestPiecesAreTheEncoding(t *testing.T) {
+func TestPiecesMatchTheEncoding(t *testing.T) {
 	m := newMember(t)
 	for i := range 40 {
 		m.put(fmt.Sprintf("k%02d", (i*7)%40), string(bytes.Repeat([]byte{byte(i)}, 1000)))
@@ -55,7 +55,7 @@ func TestPiecesAreTheEncoding(t *testing.T) {
 }
 
 // Once the list in a response has been changed, the original buffer is out of date and Pieces must not return it.
-func TestPiecesOfAChangedList(t *testing.T) {
+func TestAChangedListIsNotSentInPieces(t *testing.T) {
 	m := newMember(t)
 	for i := range 40 {
 		m.put(fmt.Sprintf("k%02d", i), string(make([]byte, 1000)))

@@ -56,7 +56,7 @@ func TestAPutCanKeepTheValueOrTheLease(t *testing.T) {
 	}
 }
 
-func TestAPutShowsThePreviousKeyValueOnlyWhenAsked(t *testing.T) {
+func TestAPutReturnsThePreviousKeyValueOnlyWhenAsked(t *testing.T) {
 	m := newMember(t)
 	put := func(r *pb.PutRequest) *PutResponse {
 		r.Key = []byte("k")

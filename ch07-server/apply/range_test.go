@@ -22,7 +22,7 @@ func keysOf(resp *RangeResponse) (out string) {
 }
 
 // The limit is applied after the keys have been filtered and sorted.
-func TestTheLimitComesLast(t *testing.T) {
+func TestTheLimitIsAppliedAfterFilteringAndSorting(t *testing.T) {
 	m := newMember(t)
 	for _, kv := range [][2]string{{"c", "1"}, {"a", "3"}, {"b", "2"}, {"d", "0"}} { // revisions 2 to 5
 		m.put(kv[0], kv[1])
@@ -81,7 +81,7 @@ func TestAPageOfAscendingKeysReadsOnlyOneKeyMore(t *testing.T) {
 	}
 }
 
-func TestARangeReadsTheRevisionItNames(t *testing.T) {
+func TestARangeReadsTheRequestedRevision(t *testing.T) {
 	m := newMember(t)
 	m.put("a", "2")
 	m.put("b", "3")

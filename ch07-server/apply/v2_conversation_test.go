@@ -40,10 +40,10 @@ type v2Response struct {
 	ErrorCode int
 }
 
-// TestV2EntriesDoWhatRecordedEtcdDid turns the recorded requests into entries, as the HTTP layer of etcd
+// TestV2EntriesMatchARecordingOfEtcd turns the recorded requests into entries, as the HTTP layer of etcd
 // 3.4 does, and applies them. Every response, error and index must match the recording, and so must the
 // tree that was saved partway through.
-func TestV2EntriesDoWhatRecordedEtcdDid(t *testing.T) {
+func TestV2EntriesMatchARecordingOfEtcd(t *testing.T) {
 	saved, err := os.ReadFile(recordedV2)
 	require.NoError(t, err)
 	lines, err := os.ReadFile(recordedV2 + "l")

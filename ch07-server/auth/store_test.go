@@ -53,7 +53,7 @@ func TestUsersAndRolesAreStoredAsInEtcd(t *testing.T) {
 
 // A grant in etcd 3.4 looks only at the first permission that starts with the same key, so the order of
 // such permissions matters. Its sort is not stable, and reorders them once there are more than 12.
-func TestManyPermissionsWithOneKeyAreOrderedAsTheModelOrdersThem(t *testing.T) {
+func TestPermissionOrderMatchesTheModel(t *testing.T) {
 	m, state := newMember(t), model.New()
 	m.must(roleAdd("r"))
 	_, err := state.Do(model.Call{User: model.Root, Request: roleAdd("r")})

@@ -52,7 +52,7 @@ func owner(p TokenProvider, token string) string {
 	return who.Username
 }
 
-func TestATokenIsSecretLettersAndTheIndex(t *testing.T) {
+func TestASimpleTokenIsASecretAndAnIndex(t *testing.T) {
 	s := enabledTokens(0)
 	token, err := s.Assign(Entry{Index: 102, Secret: "DFQOvjOBfMIMNlDp"}, "al", 7)
 	require.NoError(t, err)

@@ -12,7 +12,7 @@ import (
 // Regression L3: after a restart, the new leader gives every lease its full TTL again. With persistent
 // checkpoints, it continues from the last checkpoint instead. Each leader change then extends a lease only
 // by the time since that checkpoint, plus an election timeout.
-func TestL3ACheckpointOutlivesARestart(t *testing.T) {
+func TestALeaseCheckpointOutlivesARestart(t *testing.T) {
 	const ttl, changes = 1000, 3
 	for _, persist := range []bool{false, true} {
 		t.Run(fmt.Sprintf("persist %t", persist), func(t *testing.T) {
@@ -41,7 +41,7 @@ func TestL3ACheckpointOutlivesARestart(t *testing.T) {
 }
 
 // Unless checkpoints are enabled, an idle lease adds no entries to the log.
-func TestWithoutTheFlagThereAreNoCheckpoints(t *testing.T) {
+func TestLeaseCheckpointsAreOffByDefault(t *testing.T) {
 	cfg := config(t.TempDir())
 	cfg.LeaseCheckpointInterval = 20 * time.Second
 	synctest.Test(t, func(t *testing.T) {

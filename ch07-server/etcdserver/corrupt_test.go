@@ -18,7 +18,7 @@ import (
 // The test changes a member's database while the member is stopped. With InitialCorruptCheck, the member
 // refuses to serve clients. With only CorruptCheckTime, the leader raises an alarm for it, and then no
 // member accepts writes.
-func TestAMemberWithChangedDataIsFound(t *testing.T) {
+func TestACorruptMemberIsDetected(t *testing.T) {
 	regularly := func(cfg ServerConfig) ServerConfig {
 		cfg.CorruptCheckTime = time.Minute
 		return cfg

@@ -18,7 +18,7 @@ import (
 	"insideetcd/ch01-intro/support/trace/trail"
 )
 
-func TestAPutIsFollowedFromItsCallToItsResult(t *testing.T) {
+func TestAPutIsTracedFromItsCallToItsResult(t *testing.T) {
 	recorder := &trail.Recorder{Member: "m"}
 	cfg := config(t.TempDir())
 	cfg.Hop = recorder.Hook
@@ -42,7 +42,7 @@ func TestAPutIsFollowedFromItsCallToItsResult(t *testing.T) {
 }
 
 // The hops on different members are linked by the request's entry, or by its heartbeat in the case of a read.
-func TestARequestIsFollowedThroughAllMembers(t *testing.T) {
+func TestARequestIsTracedThroughAllMembers(t *testing.T) {
 	var recorders []*trail.Recorder
 	configure := func(cfg ServerConfig) ServerConfig {
 		r := &trail.Recorder{Member: cfg.Name}

@@ -28,7 +28,7 @@ import (
 
 // Member 3 has no entry from a leader in its log, and receives a message from member 2. It uses the
 // responses of its peers to decide whether it has run before.
-func TestPeersShowWhetherAMemberHasRun(t *testing.T) {
+func TestPeersRevealWhetherAMemberHasRunBefore(t *testing.T) {
 	const at1, at2 = "http://m1:2380", "http://m2:2380"
 	knows := func(clientURLs ...string) *peerCluster {
 		member := func(id ids.ID, url string) *membership.Member {
@@ -326,7 +326,7 @@ func TestAnAnnouncementThatComesInsideASnapshotIsRepeated(t *testing.T) {
 
 // Unless the peer port requires certificates, any process that can reach it can post messages in the
 // leader's name. A message that contradicts the member's log must be rejected without stopping the member.
-func TestAPostedContradictionDoesNotStopAMember(t *testing.T) {
+func TestAForgedMessageDoesNotStopAMember(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c *testCluster, members []*EtcdServer) {
 		leader, followers := leaderOf(members)
 		put(t, leader, "k", "v")

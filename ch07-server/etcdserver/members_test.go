@@ -193,7 +193,7 @@ func TestTheLeadershipGoesToTheVoterConnectedLongest(t *testing.T) {
 	require.EqualValues(t, 3, m.Leader(), "only the leader can resign")
 }
 
-func TestTheClusterVersionOnlyRises(t *testing.T) {
+func TestTheClusterVersionNeverDecreases(t *testing.T) {
 	v := func(s string) *version.Version {
 		if s == "" {
 			return nil
@@ -300,7 +300,7 @@ func TestRedirectsOfPeersAreNotFollowed(t *testing.T) {
 
 // A snapshot carries leases, alarms and members as well as keys. The sender does not cut its log while the
 // snapshot is in transit, or for a while afterward.
-func TestASnapshotBringsTheWholeState(t *testing.T) {
+func TestASnapshotCarriesLeasesAlarmsAndMembers(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c *testCluster, members []*EtcdServer) {
 		leader, followers := leaderOf(members)
 		lagging := followers[0]

@@ -51,7 +51,7 @@ func TestATimeoutBlamesAConnectionThatWasLost(t *testing.T) {
 	})
 }
 
-func TestAMemberWithoutAMajoritySaysWhyItCannotHelp(t *testing.T) {
+func TestAMemberWithoutAMajorityReturnsSpecificErrors(t *testing.T) {
 	strict := func(cfg ServerConfig) ServerConfig {
 		cfg.StrictReconfigCheck = true
 		return cfg

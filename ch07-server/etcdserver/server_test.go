@@ -127,7 +127,7 @@ func TestAMemberStartsFromItsSnapshot(t *testing.T) {
 
 // Regression S2: an acknowledged write must be in the log. After each put, the test starts another member
 // from a copy of the log alone, without the database, and expects to find the write.
-func TestRegression_S2_AcknowledgedMeansInTheLog(t *testing.T) {
+func TestRegression_S2_AcknowledgedWritesAreInTheLog(t *testing.T) {
 	cfg := config(t.TempDir())
 	s := started(t, cfg)
 	for i := range 5 {

@@ -41,7 +41,7 @@ func newest(t testing.TB, cfg ServerConfig) raftpb.Snapshot {
 
 // With SnapshotCount 10 a snapshot is due when 11 entries were applied since
 // the last one, and it includes all of them.
-func TestASnapshotEverySoManyEntries(t *testing.T) {
+func TestASnapshotIsSavedAfterSnapshotCountEntries(t *testing.T) {
 	cfg := quietConfig(t)
 	cfg.SnapshotCount = 10
 	m := newManualServer(t, cfg)
@@ -60,7 +60,7 @@ func TestASnapshotEverySoManyEntries(t *testing.T) {
 }
 
 // Large entries are not kept in memory until there are SnapshotCount of them.
-func TestASnapshotEverySoManyBytes(t *testing.T) {
+func TestASnapshotIsSavedAfterEnoughBytes(t *testing.T) {
 	cfg := quietConfig(t)
 	m := newManualServer(t, cfg)
 	m.commit(m.join())

@@ -133,8 +133,8 @@ func TestAPromotionProducesTheSameTreeAsEtcd(t *testing.T) {
 	requireSameJSONBytes(t, want, c.saved())
 }
 
-// TestAMemberStartsFromTheTree recovers a cluster from a recorded snapshot, and then queries it.
-func TestAMemberStartsFromTheTree(t *testing.T) {
+// TestAClusterIsRecoveredFromTheV2Tree recovers a cluster from a recorded snapshot, and then queries it.
+func TestAClusterIsRecoveredFromTheV2Tree(t *testing.T) {
 	saved, err := os.ReadFile("testdata/promotion.json")
 	require.NoError(t, err)
 	c := newTestCluster(t)

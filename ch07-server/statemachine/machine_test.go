@@ -131,7 +131,7 @@ func TestASnapshotHoldsTheTreeOfItsOwnIndex(t *testing.T) {
 
 // After a conf change, the machine does not know the voters until SetConfState is called. Taking a snapshot
 // before then is a bug.
-func TestASnapshotNamesItsVoters(t *testing.T) {
+func TestSnapshotPanicsUntilTheVotersAreKnown(t *testing.T) {
 	m := newMember(t)
 	_, err := m.Apply(&historyOf(t, 1, 10)[0])
 	require.NoError(t, err)

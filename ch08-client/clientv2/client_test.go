@@ -116,7 +116,7 @@ func TestDiscovery(t *testing.T) {
 	require.ErrorContains(t, err, "no SRV records for example.org")
 }
 
-func TestTTL(t *testing.T) {
+func TestTTLIsRoundedUpToSeconds(t *testing.T) {
 	for ttl, want := range map[time.Duration]string{
 		0: "", time.Millisecond: "1", time.Second: "1", 1500 * time.Millisecond: "2", 1<<63 - 1: "9223372037",
 	} {

@@ -31,7 +31,7 @@ func TestOrderOfEndpoints(t *testing.T) {
 	require.Equal(t, a, p.order()[0], "a response from an endpoint that was replaced changes nothing")
 }
 
-func TestEndpoints(t *testing.T) {
+func TestEndpointsAreParsed(t *testing.T) {
 	for raw, want := range map[string]string{
 		"10.0.0.1:2379":         "http://10.0.0.1:2379",
 		"localhost:2379":        "http://localhost:2379",

@@ -194,7 +194,7 @@ func TestResponsesFromNonEtcdServersAreErrors(t *testing.T) {
 	require.ErrorIs(t, err, ErrInvalidJSON)
 }
 
-func TestContextEndsACall(t *testing.T) {
+func TestCancelingTheContextAbortsACall(t *testing.T) {
 	begun := make(chan bool, 1)
 	for name, behave := range map[string]http.HandlerFunc{
 		"before the header": func(_ http.ResponseWriter, r *http.Request) { begun <- true; <-r.Context().Done() },

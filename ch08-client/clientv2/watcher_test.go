@@ -95,7 +95,7 @@ func (h *history) watch(rnd func(int) int) http.HandlerFunc {
 	}
 }
 
-func TestAWatchLosesAndRepeatsNothing(t *testing.T) {
+func TestAWatchDeliversEachEventOnce(t *testing.T) {
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)
 	var mu sync.Mutex

@@ -190,7 +190,7 @@ func TestAnInvalidEndpointUpdateHasAStatusCode(t *testing.T) {
 	require.Equal(t, codes.InvalidArgument, status.Code(err))
 }
 
-func TestASessionThatIsOverLeavesItToTheServerWhetherItCanLock(t *testing.T) {
+func TestAnOrphanedSessionCanLockWhileItsLeaseExists(t *testing.T) {
 	session := must(concurrency.NewSession(connect(t, clientv3.Config{})))
 	session.Orphan()
 	mutex := concurrency.NewMutex(session, "lock")

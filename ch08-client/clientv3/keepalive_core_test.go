@@ -55,7 +55,7 @@ func TestALeaseWithoutResponsesIsAbandoned(t *testing.T) {
 
 // The keeper learns of a KeepAlive call and of the cancellation of its context in separate messages, and
 // the cancellation may arrive first.
-func TestAKeepAliveThatIsCanceledBeforeItBeginsRenewsNothing(t *testing.T) {
+func TestAKeepAliveCanceledEarlyIsNotStarted(t *testing.T) {
 	k := &keeper{table: newRenewals(time.Second), readers: map[LeaseID][]*leaseReader{}}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()

@@ -193,7 +193,7 @@ func requireReported(t *testing.T, name string, w WatchChan, written []string, l
 	require.Equal(t, want, got, "watch on %s", name)
 }
 
-func TestWatchesThatEnd(t *testing.T) {
+func TestWatchErrorsAndOptions(t *testing.T) {
 	c := open(t, Config{Endpoints: []string{startEtcd(t)}})
 	ctx := soon(t)
 	for i := range 5 {
@@ -336,7 +336,7 @@ func TestMaintenance(t *testing.T) {
 }
 
 // A client signs in when it is created, and signs in again whenever the server rejects its token.
-func TestTokens(t *testing.T) {
+func TestARejectedTokenIsRenewed(t *testing.T) {
 	testenv.Reference(t, "etcdctl")
 	server := startEtcd(t)
 	tell := func(args ...string) {

@@ -30,7 +30,7 @@ func TestPrefixEnd(t *testing.T) {
 	})
 }
 
-func TestAllKeys(t *testing.T) {
+func TestAnEmptyPrefixSelectsAllKeys(t *testing.T) {
 	for _, o := range []OpOption{WithPrefix(), WithFromKey()} {
 		op := OpGet("", o)
 		require.Equal(t, "\x00", string(op.KeyBytes()))
@@ -52,7 +52,7 @@ func TestInvalidOptionsPanic(t *testing.T) {
 }
 
 // A Watcher that wraps another one needs to read the options that its caller has passed.
-func TestWatchRequest(t *testing.T) {
+func TestWatchOptionsCanBeReadBack(t *testing.T) {
 	for name, c := range map[string]struct {
 		option OpOption
 		asked  func(Op) bool

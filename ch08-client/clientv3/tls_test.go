@@ -179,7 +179,7 @@ func TestDialExpectsTheConfiguredServerName(t *testing.T) {
 }
 
 // Proxies route a call by its :authority header, so the header has to include the port.
-func TestACallNamesTheHostAndPortOfItsEndpoint(t *testing.T) {
+func TestTheAuthorityIncludesThePort(t *testing.T) {
 	l, port := listenTCP(t)
 	s := grpc.NewServer(grpc.UnknownServiceHandler(func(_ any, call grpc.ServerStream) error {
 		return fmt.Errorf("for %v", metadata.ValueFromIncomingContext(call.Context(), ":authority"))

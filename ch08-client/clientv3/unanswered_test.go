@@ -172,7 +172,7 @@ func TestAFailureIsReportedUntilAnAttemptGetsFurther(t *testing.T) {
 
 // The client infers what went wrong from the first bytes that it reads. It cannot rely on an
 // explanation, because a server may close the connection before the client has read one.
-func TestTheFirstBytesOfAServer(t *testing.T) {
+func TestFirstBytesRevealWhyAConnectionFailed(t *testing.T) {
 	broken := &net.OpError{Op: "write", Err: syscall.EPIPE}
 	for _, c := range []struct {
 		name   string

@@ -160,10 +160,10 @@ func TestCompactionEndsAWatch(t *testing.T) {
 	require.Empty(t, c.requests())
 }
 
-// TestNoHistoryLosesOrRepeatsEvents lets a member send the events of a random history in random pieces,
+// TestRandomHistoriesDeliverEachEventOnce lets a member send the events of a random history in random pieces,
 // repeat old events, and break the stream at any point. The caller must see every event once and in
 // order (invariants 1 to 3).
-func TestNoHistoryLosesOrRepeatsEvents(t *testing.T) {
+func TestRandomHistoriesDeliverEachEventOnce(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		perRevision := rapid.SliceOfN(rapid.IntRange(0, 3), 1, 30).Draw(t, "events of each revision")
 		start := int64(rapid.IntRange(1, len(perRevision)).Draw(t, "start"))

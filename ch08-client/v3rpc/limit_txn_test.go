@@ -68,7 +68,7 @@ func TestTheDepthOfATransactionIsMeasuredOnItsEncoding(t *testing.T) {
 
 // A malformed encoding must not trick measureTxn into accepting a transaction that the decoder would
 // read as too deep.
-func TestInvalidEncodingsHaveNoDepth(t *testing.T) {
+func TestInvalidEncodingsCannotHideTheirDepth(t *testing.T) {
 	whole := nested(40)
 	const overflowingField = "\x20\xff\xff\xff\xff\xff\xff\xff\xff\xff\x7f" // the decoder skips it
 	require.True(t, deeperThan(append([]byte(overflowingField), whole...), 3))

@@ -53,7 +53,7 @@ func TestSlowCallsAreLogged(t *testing.T) {
 	})
 }
 
-func TestHandlingTimesExistFromTheStart(t *testing.T) {
+func TestLatencyMetricsExistBeforeTheFirstCall(t *testing.T) {
 	count := func() uint64 {
 		var m dto.Metric
 		histogram := handlingSeconds().WithLabelValues("unary", "some.Service", "Range")

@@ -153,7 +153,7 @@ func TestEnablingAuthenticationTakesEffectOnEveryMember(t *testing.T) {
 
 // Status, the member list and the alarms need a user, and a compaction needs root (CVE-2026-33413).
 // The first two are what an operator asks during an outage, so they must not wait for a majority.
-func TestTheClusterIsShownOnlyToUsers(t *testing.T) {
+func TestClusterStatusRequiresAUser(t *testing.T) {
 	inLateCluster(t, func(t *testing.T, c *cluster) {
 		a := newAccounts(t, c)
 		a.add("al")

@@ -140,7 +140,7 @@ func TestRegression_W3_AFutureWatchGetsNoEarlierEvents(t *testing.T) {
 	require.Equal(t, "id=0 rev=5 PUT a@5", format(c.recv()))
 }
 
-func TestWatchLive(t *testing.T) {
+func TestAWatcherReceivesNewEvents(t *testing.T) {
 	b := newTestServer(t, nil)
 	c := b.watch(t.Context())
 	c.create(&pb.WatchCreateRequest{Key: []byte("a"), RangeEnd: []byte("c"), PrevKv: true})
@@ -307,7 +307,7 @@ func TestAHalfClosedStreamContinues(t *testing.T) {
 	require.Equal(t, "id=0 rev=2 PUT a@2", format(c.recv()))
 }
 
-func TestStreamsEnd(t *testing.T) {
+func TestStreamsEndWhenTheMemberStopsOrDrains(t *testing.T) {
 	stopped := rpctypes.ErrGRPCStopped.Error()
 	for _, c := range []struct {
 		name string
@@ -438,7 +438,7 @@ type discardingStream struct{ grpc.ServerStream }
 func (discardingStream) Context() context.Context { return context.Background() }
 func (discardingStream) SendMsg(any) error        { return nil }
 
-func TestADisconnectedClientLeavesNothing(t *testing.T) {
+func TestADisconnectRemovesTheClientsWatchers(t *testing.T) {
 	b := newTestServer(t, nil)
 	ctx, leave := context.WithCancelCause(t.Context())
 	c := b.watch(ctx)

@@ -40,7 +40,7 @@ func TestAPlantedBugChangesThePicture(t *testing.T) {
 	}
 }
 
-func TestFramesHaveOneLanguage(t *testing.T) {
+func TestFramesAreTranslatedToOneLanguage(t *testing.T) {
 	picture, err := json.Marshal(map[string]any{
 		"a": lang.Text{EN: `say "}"`, ZH: "記錄"},
 		"b": []lang.Text{{EN: "key", ZH: "鍵"}},

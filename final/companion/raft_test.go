@@ -106,7 +106,7 @@ func TestWithoutItsRuleEachWalkEndsInABrokenInvariant(t *testing.T) {
 	}
 }
 
-func TestEachRefusalIsSeenInAScene(t *testing.T) {
+func TestEachKindOfRefusedVoteHasAScene(t *testing.T) {
 	for scene, rule := range map[string]string{
 		"election-2": "RequestVote receiver 2 voted",
 		"election-3": "RequestVote receiver 2 old log",
@@ -117,7 +117,7 @@ func TestEachRefusalIsSeenInAScene(t *testing.T) {
 	}
 }
 
-func TestAFileIsTheFirstPage(t *testing.T) {
+func TestARecordingFileOpensInThePlayground(t *testing.T) {
 	recording := fetch(t, "scene=election").Recording
 	pages := New(Options{File: &recording})
 	require.Equal(t, "/en/playground?scene=file", visit(pages, "/").Header().Get("Location"))

@@ -33,7 +33,7 @@ func renew(ctx context.Context, leases stub.LeaseClient, id int64) (ttl int64, e
 // All clients are connected to a follower, which forwards their renewals to the leader's peer port. Many
 // leases expire together, and their owners then send more late renewals than that port has connections.
 // A lease that is renewed on time must survive this.
-func TestALeaseThatIsRenewedOutlivesLateRenewalsOfOthers(t *testing.T) {
+func TestLateRenewalsDoNotStarveALiveLease(t *testing.T) {
 	testenv.Long(t)
 	reference(t)
 	const kept, lateOwners = 1 << 40, 300

@@ -108,7 +108,7 @@ func TestTornTailIsRepairedAndReported(t *testing.T) {
 
 // The server does not repair damage that a crash cannot have caused. Its error names the file and the
 // offset, and no file changes.
-func TestOtherDamageRefusesToStart(t *testing.T) {
+func TestACorruptLogIsRefused(t *testing.T) {
 	program := ours(t)
 	for _, part := range []string{"length", "record"} {
 		t.Run("a flipped bit in a "+part, func(t *testing.T) {

@@ -22,14 +22,14 @@ var (
 	swapLimit     = flag.Duration("swap.limit", 10*time.Minute, "do not start another history after this time")
 )
 
-// TestDatabasesAreSwapped applies one random history to Debian's etcd and to ours. Keys and values
+// TestDatabasesAreSwappedWithoutChangingHashes applies one random history to Debian's etcd and to ours. Keys and values
 // contain all bytes; compactions end at a deletion, at a transaction that deletes and puts a key,
 // or at any other revision. After each compaction both servers must return the same HashKV at every
 // revision that is left. Then they swap their data directories, continue the history and compare
 // again, and then swap back.
 //
 //	go test ./final/e2e -run DatabasesAreSwapped -v -swap.histories 10
-func TestDatabasesAreSwapped(t *testing.T) {
+func TestDatabasesAreSwappedWithoutChangingHashes(t *testing.T) {
 	debian, own := reference(t), ours(t)
 	begin, histories, total := time.Now(), 0, swapCounts{}
 	for seed := *swapSeed; seed < *swapSeed+uint64(*swapHistories) && time.Since(begin) < *swapLimit; seed++ {

@@ -67,7 +67,7 @@ func TestJudgeRequiresEveryStep(t *testing.T) {
 
 // A mark allows a difference either between the servers or between the etcdctl programs, but not both.
 // To justify the mark, it is enough that one pair of transcripts differs.
-func TestAMarkCoversOnlyItsOwnAxis(t *testing.T) {
+func TestAMarkCoversEitherServerOrEtcdctl(t *testing.T) {
 	reasons := map[string]string{"S": "server", "C": "client"}
 	rows := []struct {
 		name, marks           string

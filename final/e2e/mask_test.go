@@ -140,7 +140,7 @@ func TestHelpIsHidden(t *testing.T) {
 }
 
 // An ID or an address is hidden only if it is this server's own.
-func TestMasksOfOthersDoNotApply(t *testing.T) {
+func TestOtherServersIDsAreNotMasked(t *testing.T) {
 	foreign := "628ed94ad692e8a2, started, m1, http://127.0.0.1:23801, http://127.0.0.1:2379, false\n"
 	require.Equal(t, foreign, sampleMask().Apply(foreign))
 	require.Equal(t, "127.0.0.1:237901", sampleMask().Apply("127.0.0.1:237901"))

@@ -67,7 +67,7 @@ func TestVariablesAreReplaced(t *testing.T) {
 	require.Equal(t, "put k7 xyxyxy :1", expand("put k$I $(repeat xy 3) $EP", variables))
 }
 
-func TestOutputIsMadeVisible(t *testing.T) {
+func TestUnprintableOutputIsEscaped(t *testing.T) {
 	require.Equal(t, "plain é 鍵\ttab", printable("plain é 鍵\ttab"))
 	require.Equal(t, `"a\x00b"`, printable("a\x00b"))
 	require.Equal(t, `"\xff"`, printable("\xff"))

@@ -121,7 +121,7 @@ func TestValidateNamesTheMistake(t *testing.T) {
 	}
 }
 
-func TestANewMemberMustAdvertiseWhatTheClusterKnows(t *testing.T) {
+func TestAdvertisedPeerURLsMustMatchTheInitialCluster(t *testing.T) {
 	c := NewConfig()
 	require.NoError(t, checkNewMember(t, c))
 	c.AdvertisePeerUrls = mustURLs("http://localhost:1111")
@@ -148,7 +148,7 @@ func TestSettingsReachTheMember(t *testing.T) {
 
 // A port that is listed with both http and https is opened only once. Port 0 is an exception, because it
 // stands for a different port each time.
-func TestPortsWithTLSAndWithout(t *testing.T) {
+func TestAPortWithBothSchemesIsOpenedOnce(t *testing.T) {
 	for given, want := range map[string]struct {
 		once  string
 		mixed map[string]bool

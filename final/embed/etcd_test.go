@@ -318,7 +318,7 @@ func TestThePeerPortServesNoClients(t *testing.T) {
 }
 
 // Puts that were acknowledged while the server was stopping must still be there after a restart.
-func TestCloseUnderWriters(t *testing.T) {
+func TestCloseKeepsAcknowledgedWrites(t *testing.T) {
 	cfg := config(t.TempDir())
 	e := running(t, cfg)
 	c := dial(t, e)

@@ -117,7 +117,7 @@ func TestOnlyPeersAreBoundToTheirAddresses(t *testing.T) {
 
 // Over gRPC, the common name in a client's certificate identifies the user. Requests through the JSON
 // gateway need a token instead.
-func TestACertificateIsAUser(t *testing.T) {
+func TestAClientCertificateIdentifiesAUser(t *testing.T) {
 	ca := testcert.NewCA(t, "clients")
 	cert, key := ca.Issue(t, testcert.Name{CN: "root"})
 	c := secured(t)

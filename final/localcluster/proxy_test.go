@@ -68,7 +68,7 @@ func connectAs(t *testing.T, p *proxy, header string) (net.Conn, *bufio.Reader) 
 	}
 }
 
-func TestACutLinkDelaysAndLosesNothing(t *testing.T) {
+func TestACutLinkHoldsDataUntilItIsHealed(t *testing.T) {
 	p, links := behindProxy(t)
 	m1, from1 := connectAs(t, p, "X-Server-From: a1")
 	m3, from3 := connectAs(t, p, "x-server-from: a3")

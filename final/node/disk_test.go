@@ -10,7 +10,7 @@ import (
 )
 
 // This test checks the guarantees that PROTOCOL.md gives for the disk, by simulating many power failures.
-func TestASyncCoversItsFileAndAllNamesAndNothingAfterIt(t *testing.T) {
+func TestSyncPersistsItsFileAndAllEarlierNames(t *testing.T) {
 	for seed := range uint64(50) {
 		disk := simdisk.New(seed)
 		files := &Files{FS: disk, Dir: "/node"}

@@ -70,7 +70,7 @@ func (s *story) sendToWatch(r *pb.WatchResponse) {
 	s.watches[0].responses = append(s.watches[0].responses, r)
 }
 
-func TestTheCheckerFindsEachLieAndNothingElse(t *testing.T) {
+func TestTheCheckerReportsOnlyRealViolations(t *testing.T) {
 	for name, c := range map[string]struct {
 		play func(*story)
 		want string // the rule, and a part of the detail

@@ -9,7 +9,7 @@ import (
 
 // Task 1A.3: deleting keys.
 
-func TestADeleteIsAChange(t *testing.T) {
+func TestADeleteAddsOneRevision(t *testing.T) {
 	s := example(t)
 	s.delete("b", "")
 	expect(s, ruleDelete, "revision", 6, s.Rev())
@@ -24,7 +24,7 @@ func TestADeleteIsAChange(t *testing.T) {
 		"7 DELETE a, 7 DELETE c", changes((*s.history())[6:]))
 }
 
-func TestTheResponseToADelete(t *testing.T) {
+func TestADeleteReportsWhatItDeleted(t *testing.T) {
 	s := example(t)
 	r := s.delete("a", "z")
 	expect(s, ruleResponse, labelHeaderRevision, 7, r.GetHeader().GetRevision())

@@ -14,9 +14,9 @@ import (
 
 // This file is the lab's checkpoint. It checks that reads and watches report the same history.
 
-// TestMirrors runs random requests while a client builds its own copy of the keys from watch events alone.
+// TestWatchesAgreeWithReads runs random requests while a client builds its own copy of the keys from watch events alone.
 // At each revision, the copy must match what a read at that revision returns.
-func TestMirrors(t *testing.T) {
+func TestWatchesAgreeWithReads(t *testing.T) {
 	seeds.Each(20, 12, func(seed uint64, _ int) {
 		rnd := rand.New(rand.NewPCG(seed, 0))
 		s := &store{model.New(), explain.Begin(explain.Silent(t))}
@@ -42,7 +42,7 @@ func TestMirrors(t *testing.T) {
 
 	// Random runs may miss the lab's central rule, so the checkpoint also tests that rule directly.
 	TestThePutsOfATransactionHaveOneRevision(t)
-	TestADeleteIsAChange(t)
+	TestADeleteAddsOneRevision(t)
 }
 
 // keys is the number of keys that the random requests use. They are a, b, c and d.

@@ -56,7 +56,7 @@ func (s *store) expectHistory(want string) {
 	expect(s, rulePast, lang.Text{EN: "history", ZH: "歷史"}, "\n"+want, "\n"+got)
 }
 
-func TestTheResponseToAPut(t *testing.T) {
+func TestAPutReportsItsRevisionAndPrevKv(t *testing.T) {
 	s := example(t)
 	r := s.put("a", "v")
 	expect(s, ruleResponse, labelHeaderRevision, 7, r.GetHeader().GetRevision())

@@ -14,7 +14,7 @@ import (
 
 // Task 2A.3: counting votes and becoming leader.
 
-func TestAMajorityMakesALeader(t *testing.T) {
+func TestAMajorityElectsALeader(t *testing.T) {
 	for n := 2; n <= 7; n++ {
 		t.Run(fmt.Sprintf("%d servers", n), func(t *testing.T) {
 			s := start(t, n, servers.InTerm(3))
@@ -113,7 +113,7 @@ func (s *server) read() {
 	require.NoError(s.T, s.Read(1))
 }
 
-func TestANewLeaderDoesNotStepDownAtOnce(t *testing.T) {
+func TestANewLeaderDoesNotStepDownEarly(t *testing.T) {
 	s := start(t, 3, servers.InTerm(1), withCheckQuorum)
 	s.Ticks(shortest)
 	s.wins()

@@ -124,7 +124,7 @@ func TestRefusingAVoteDoesNotResetTheTimer(t *testing.T) {
 	refuses(ruleOneVote, upToDate)
 }
 
-func TestNoVoteWhileALeaderIsHeard(t *testing.T) {
+func TestNoVoteWhileALeaderIsActive(t *testing.T) {
 	s := start(t, 3, servers.InTerm(2), withCheckQuorum)
 	s.Receive(2, 2, &paper.AppendEntries{})
 	granted, _ := s.answer(3, 2, newer)

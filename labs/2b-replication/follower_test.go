@@ -22,7 +22,7 @@ func TestThePreviousEntryMustMatch(t *testing.T) {
 	expect(s, rulePrevious, lang.Text{EN: "success", ZH: "請求是否被接受"}, true, s.answer(after(0, 0), 0).Success)
 }
 
-func TestOnlyAConflictCutsTheLog(t *testing.T) {
+func TestOnlyAConflictTruncatesTheLog(t *testing.T) {
 	for _, c := range []struct {
 		reason  lang.Text
 		request *paper.AppendEntries
@@ -46,7 +46,7 @@ func TestOnlyAConflictCutsTheLog(t *testing.T) {
 	expect(s, ruleSaved, lang.Text{EN: "entries to be saved", ZH: "要落盤的條目數"}, 1, len(s.Output().Save.Entries))
 }
 
-func TestARequestProvesOnlyItsOwnEntries(t *testing.T) {
+func TestAFollowerCommitsOnlyWhatTheRequestCovers(t *testing.T) {
 	s := start(t, 3, 1, 1, 1, 2, 2)
 	expect(s, ruleProved, labelReply, "success match 2", s.answer(after(1, 1, 1), 1))
 	s.expectCommit(ruleFollow, 1)

@@ -81,7 +81,7 @@ func TestAFollowerFarBehindIsSentTheSnapshot(t *testing.T) {
 
 // In this test, the follower is merely slow. It has refused nothing, so the leader is not yet probing it when
 // it has to send the snapshot.
-func TestNoEntriesFollowASnapshotUnderWay(t *testing.T) {
+func TestNoEntriesFollowASnapshotInFlight(t *testing.T) {
 	s := leader(t)
 	for s.Status().LastIndex < 600 {
 		require.NoError(t, s.Propose([]byte("x")))

@@ -10,7 +10,7 @@ import (
 
 // Task 2D.1: answering a pre-vote.
 
-func TestAPreVoteNeedsSilenceAndAGoodLog(t *testing.T) {
+func TestAPreVoteNeedsNoLeaderAndAnUpToDateLog(t *testing.T) {
 	s := start(t, 3)
 	s.Receive(2, 3, &paper.RequestVote{LastLogIndex: 2, LastLogTerm: 2})
 	s.Receive(2, 3, &paper.AppendEntries{})
@@ -36,7 +36,7 @@ func TestAPreVoteChangesNothing(t *testing.T) {
 		paper.Candidate, s.Status().Role)
 }
 
-func TestTheTermOfTheReply(t *testing.T) {
+func TestAGrantedPreVoteEchoesTheTerm(t *testing.T) {
 	s := start(t, 3)
 	s.Ticks(servers.Shortest)
 	expect(s, ruleReply, lang.Text{EN: "term of the grant", ZH: "同意時，回應中的任期"}, 7, s.preVote(7, 2, 2).Term)

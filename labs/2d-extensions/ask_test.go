@@ -54,7 +54,7 @@ func TestAMajorityStartsTheElection(t *testing.T) {
 	expect(s, ruleCount, labelRole, paper.Leader, s.Status().Role)
 }
 
-func TestEachAttemptCountsFromOne(t *testing.T) {
+func TestEarlierPreVotesDoNotCount(t *testing.T) {
 	s := start(t, 5, withPreVote)
 	for from := uint64(2); from <= 3; from++ {
 		s.Ticks(servers.Timeout)

@@ -28,7 +28,7 @@ func TestAReadNeedsALaterRound(t *testing.T) {
 	expect(s, ruleShared, lang.Text{EN: "reads answered", ZH: "得到結果的讀請求數"}, 1, len(s.answered()))
 }
 
-func TestTheIndexOfARead(t *testing.T) {
+func TestAReadUsesTheCommitIndexAtItsStart(t *testing.T) {
 	s := leader(t, 3)
 	s.Write()
 	s.Write()
@@ -82,7 +82,7 @@ func TestReadsWaitInALimitedQueue(t *testing.T) {
 	expect(s, ruleBusy, lang.Text{EN: "reads accepted", ZH: "被接受的讀請求數"}, 1024, accepted)
 }
 
-func TestALeaseSavesTheRound(t *testing.T) {
+func TestALeaseReadNeedsNoRound(t *testing.T) {
 	for _, c := range []struct {
 		leaseRead bool
 		match     uint64

@@ -11,7 +11,7 @@ import (
 
 // Task 2D.4: leadership transfer.
 
-func TestTheChosenServerGetsTheLogFirst(t *testing.T) {
+func TestATransferTargetCatchesUpFirst(t *testing.T) {
 	s := leader(t, 3)
 	s.transfer(2)
 	expect(s, ruleHandOver, labelTimeoutNowTo, "[2]", s.sentTo(paper.KindTimeoutNow))
@@ -48,7 +48,7 @@ func TestSomeTransfersAreIgnored(t *testing.T) {
 	ignored(s, 2)
 }
 
-func TestATransferEnds(t *testing.T) {
+func TestATransferTimesOut(t *testing.T) {
 	s := leader(t, 3)
 	for to := uint64(2); to <= 3; to++ {
 		s.Output()
@@ -71,7 +71,7 @@ func TestATransferEnds(t *testing.T) {
 	s.expectPropose(ruleGiveUp, nil)
 }
 
-func TestTheChosenServerCampaignsAtOnce(t *testing.T) {
+func TestATransferTargetCampaignsImmediately(t *testing.T) {
 	s := start(t, 3, withPreVote)
 	s.Receive(2, 2, &paper.TimeoutNow{})
 	asked, _ := servers.Sent(s.Output(), paper.KindRequestVote)

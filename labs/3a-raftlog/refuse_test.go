@@ -22,7 +22,7 @@ func expectedHint(terms []uint64, index, term uint64) (hint, hintTerm uint64) {
 	return hint, hintTerm
 }
 
-func TestARefusalNamesWhereLogsMayAgree(t *testing.T) {
+func TestARefusalHintsWhereLogsMayMatch(t *testing.T) {
 	for _, c := range []struct {
 		name        string
 		mine        []uint64

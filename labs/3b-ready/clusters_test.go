@@ -19,5 +19,5 @@ func TestClusters(t *testing.T) {
 
 	// Random runs may miss the lab's central rule, so the checkpoint also tests that rule directly.
 	TestANewTermOrVoteMakesEverythingWait(t)
-	TestPromisesWaitForTheSave(t)
+	TestVotesAndAcksWaitForTheSave(t)
 }

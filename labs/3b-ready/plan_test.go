@@ -57,7 +57,7 @@ func TestANewTermOrVoteMakesEverythingWait(t *testing.T) {
 	p.expectSend(ruleTerm, now, raft.Ready{HardState: pb.HardState{Term: 2, Commit: 3}}, pb.MsgHeartbeatResp)
 }
 
-func TestPromisesWaitForTheSave(t *testing.T) {
+func TestVotesAndAcksWaitForTheSave(t *testing.T) {
 	for _, role := range []raft.StateType{raft.StateFollower, raft.StateCandidate} {
 		for _, promise := range []pb.MessageType{pb.MsgAppResp, pb.MsgVote, pb.MsgVoteResp, pb.MsgPreVoteResp} {
 			p := newPlanner(t, role)
@@ -77,7 +77,7 @@ func TestALeaderSendsWhileItWrites(t *testing.T) {
 	p.expectSend(ruleLeader, afterSave, raft.Ready{}, pb.MsgAppResp)
 }
 
-func TestOnlyStoredEntriesAreAppliedAtOnce(t *testing.T) {
+func TestOnlyStoredEntriesAreAppliedEarly(t *testing.T) {
 	for _, role := range []raft.StateType{raft.StateFollower, raft.StateLeader} {
 		newPlanner(t, role).expectApply(ruleApply, 3, raft.Ready{})
 		newPlanner(t, role).expectApply(ruleApply, 0, raft.Ready{Snapshot: snapshot(3)})
@@ -87,7 +87,7 @@ func TestOnlyStoredEntriesAreAppliedAtOnce(t *testing.T) {
 	}
 }
 
-func TestAPlanNamesTheLastChange(t *testing.T) {
+func TestAPlanReportsTheLastConfChange(t *testing.T) {
 	p := newPlanner(t, raft.StateFollower)
 	p.Tell(lang.Text{EN: "the entries 2, 4 and 6 change the configuration", ZH: "條目2、4、6是成員變更"})
 	log := entries(1, 6)

@@ -58,7 +58,7 @@ func TestAnImpossibleChangePanics(t *testing.T) {
 	n.change(pb.ConfChangeTransitionAuto, "")
 }
 
-func TestOnlyALeaderAdjusts(t *testing.T) {
+func TestOnlyALeaderReactsToItsRemoval(t *testing.T) {
 	n := lead(t, three)
 	n.change(pb.ConfChangeTransitionAuto, "r1")
 	expect(n, ruleAdjust, lang.Text{EN: "role, with StepDownOnRemoval", ZH: "角色（已啟用StepDownOnRemoval）"},
@@ -84,7 +84,7 @@ func (n *node) leavesSent() (indexes []uint64) {
 	return indexes
 }
 
-func TestTheLeaderLeavesOnce(t *testing.T) {
+func TestAutoLeaveIsProposedOnce(t *testing.T) {
 	n := lead(t, joint)
 	n.propose(5)
 	n.apply()
@@ -102,7 +102,7 @@ func TestTheLeaderLeavesOnce(t *testing.T) {
 	expect(n, ruleOnce, labelLastIndex, 6, n.lastIndex())
 }
 
-func TestWhoLeavesAJointConfiguration(t *testing.T) {
+func TestOnlyALeaderProposesAutoLeave(t *testing.T) {
 	n := start(t, joint)
 	n.apply()
 	expect(n, ruleLeave, labelLastIndex, 3, n.lastIndex())

@@ -39,7 +39,7 @@ func TestAReadWaitsForItsOwnRound(t *testing.T) {
 	n.expectAnswered(ruleRound, "a@4", "b@4", "c@5")
 }
 
-func TestWhichAnswersCount(t *testing.T) {
+func TestAReadNeedsAQuorumOfVoters(t *testing.T) {
 	n := lead(t, five)
 	n.read("a")
 	n.Tell(lang.Text{EN: "node 3 answers a heartbeat without a context", ZH: "節點3發來心跳回應，其中沒有context"})

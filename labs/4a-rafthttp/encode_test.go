@@ -37,7 +37,7 @@ func expectEncoded(t *testing.T, rule string, messages []pb.Message, want [][]by
 	})
 }
 
-func TestConsecutiveAppendsAreShort(t *testing.T) {
+func TestConsecutiveAppendsUseTheShortForm(t *testing.T) {
 	first := appends(me, other, 3, 10, 2, 9, newEntries(11, 3, 2)...)
 	second := appends(me, other, 3, 12, 3, 12, newEntries(13, 3, 3)...)
 	empty := appends(me, other, 3, 15, 3, 15)
@@ -50,7 +50,7 @@ func TestConsecutiveAppendsAreShort(t *testing.T) {
 	expectEncoded(t, ruleShort, []pb.Message{first, second, empty}, want)
 }
 
-func TestOtherAppendsAreWhole(t *testing.T) {
+func TestOtherAppendsUseTheLongForm(t *testing.T) {
 	first := appends(me, other, 3, 10, 3, 9, newEntries(11, 3, 2)...)
 	back := appends(me, other, 3, 11, 3, 9, newEntries(12, 3, 1)...)
 	gap := appends(me, other, 3, 20, 3, 9, newEntries(21, 3, 1)...)

@@ -61,7 +61,7 @@ func snapshotted(t *testing.T, later ...pb.Entry) *testLog {
 	return b.close()
 }
 
-func TestOnlyWhatIsBehindTheSnapshotIsReturned(t *testing.T) {
+func TestOnlyEntriesAfterTheSnapshotAreReturned(t *testing.T) {
 	at3 := walpb.Snapshot{Index: 3, Term: 1}
 	snapshotted(t).expectEntries(ruleBehind, at3, entries(4, 1, 1))
 	snapshotted(t, entries(6, 1)...).expectEntries(ruleBehind, at3, entries(4, 1, 1, 1))

@@ -43,7 +43,7 @@ func TestLogs(t *testing.T) {
 	})
 
 	// Random runs may miss the lab's central rule, so the checkpoint also tests that rule directly.
-	TestARecordThatSomethingFollowsIsNotTorn(t)
+	TestARecordFollowedByDataIsNotTorn(t)
 	TestARecordThatWasAlteredIsNotTorn(t)
 }
 

@@ -92,7 +92,7 @@ func TestARecordThatWasAlteredIsNotTorn(t *testing.T) {
 	}
 }
 
-func TestARecordThatSomethingFollowsIsNotTorn(t *testing.T) {
+func TestARecordFollowedByDataIsNotTorn(t *testing.T) {
 	b := begin(t, 1<<16)
 	b.save(0, large(1, 1, 2300))
 	b.save(1, entries(2, 1)...)

@@ -34,7 +34,7 @@ func TestWhatMustBeSynced(t *testing.T) {
 	expect(m, ruleNoSync, labelCalls, noCalls, m.save(state(2, 3, 4)))
 }
 
-func TestTheCommitOfASnapshot(t *testing.T) {
+func TestCommittingASnapshotIsSynced(t *testing.T) {
 	m := begin(t, neverFull)
 	m.save(state(1, 1, 0), entries(1, 1, 4)...)
 	m.must(m.saveRecord(at(1, 3)))

@@ -16,7 +16,7 @@ import (
 	"insideetcd/labs/internal/explain"
 )
 
-func TestTheNewestNamedFileIsLoaded(t *testing.T) {
+func TestTheNewestListedSnapshotIsLoaded(t *testing.T) {
 	m := begin(t, neverFull)
 	m.must(errors.Join(m.saveFile(at(1, 3)), m.saveFile(at(2, 6)), m.saveFile(at(2, 9))))
 	expect(m, ruleNamed, labelLoaded, "[snapshot 6/t2]", m.load(at(1, 3), at(2, 6)))

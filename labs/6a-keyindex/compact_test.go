@@ -20,7 +20,7 @@ func example(t *testing.T) *store {
 		txn{"-k", "+k"}, txn{"+x"}, txn{"-k"}, txn{"+x"}, txn{"+x"})
 }
 
-func TestAReadFindsTheNewestNotAbove(t *testing.T) {
+func TestAReadFindsTheNewestChangeUpToItsRevision(t *testing.T) {
 	s := example(t)
 	for _, c := range []struct {
 		at   int64

@@ -24,7 +24,7 @@ func TestCatchingUp(t *testing.T) {
 }
 
 // The large value at revision 2 ends a chunk of history, so the watcher needs two steps to catch up.
-func TestCatchingUpInSlices(t *testing.T) {
+func TestCatchingUpInChunks(t *testing.T) {
 	s := stored(t, "+a +z!", "-a")
 	s.watch("a", 2)
 	s.sync()
@@ -36,7 +36,7 @@ func TestCatchingUpInSlices(t *testing.T) {
 }
 
 // The first chunk ends at revision 2, before W2 starts. W2 must not be moved back to revision 3.
-func TestASliceEndsBeforeAWatcher(t *testing.T) {
+func TestAChunkDoesNotMoveAWatcherBackward(t *testing.T) {
 	s := stored(t, "+a!", "+b", "+b")
 	s.watch("a", 2)
 	s.watch("b", 4)
@@ -80,7 +80,7 @@ func TestRefusedResponsesComeLater(t *testing.T) {
 
 // Two watchers are canceled while the sync loop reads the history. The history has to be long, because the
 // store releases its lock only for a long read.
-func TestCanceledDuringARead(t *testing.T) {
+func TestAWatcherCanceledDuringAReadIsSkipped(t *testing.T) {
 	s := stored(t, append(slices.Repeat([]string{"+z"}, 70), "+a")...)
 	s.compact(3)
 	s.watch("a", 2)
@@ -105,7 +105,7 @@ func TestCanceledDuringARead(t *testing.T) {
 
 // W2 is added while the sync loop is partway through the history, so it has to wait for the next pass. The
 // progress notification for the whole stream must not be sent until both watchers have caught up.
-func TestAfterASlice(t *testing.T) {
+func TestStreamProgressWaitsForAllWatchers(t *testing.T) {
 	s := stored(t, "+a!", "+b")
 	s.watch("b", 2)
 	s.sync()

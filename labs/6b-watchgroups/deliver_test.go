@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestEachWatcherGetsItsPart(t *testing.T) {
+func TestEachWatcherGetsItsOwnEvents(t *testing.T) {
 	s := stored(t)
 	s.watch("ab", 2)
 	s.watch("b", 2)

@@ -34,7 +34,7 @@ func TestKeysAndLeaseAreDeletedTogether(t *testing.T) {
 }
 
 // The lease changes while Revoke waits for its transaction to begin. Revoke must act on the lease as it is afterward.
-func TestAChangeRightBeforeTheTransaction(t *testing.T) {
+func TestRevokeSeesChangesBeforeItsTransaction(t *testing.T) {
 	play(t, func(m *member) {
 		m.grant(1, 10, "a", "b")
 		m.disk.before["begin"] = func() {

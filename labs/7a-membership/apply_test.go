@@ -38,7 +38,7 @@ func TestEachChangeIsApplied(t *testing.T) {
 }
 
 // A removal must be recorded in memory, in the v2 tree, and in the backend.
-func TestARemovalReachesThreePlaces(t *testing.T) {
+func TestARemovalIsRecordedInMemoryAndBothStores(t *testing.T) {
 	b, err := backend.Open(backend.Config{
 		Path:          filepath.Join(t.TempDir(), "db"),
 		MmapSize:      1 << 20,

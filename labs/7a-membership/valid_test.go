@@ -44,7 +44,7 @@ func TestAURLBelongsToOneMember(t *testing.T) {
 		add(voter(4, "u1")), add(voter(4, "u4", "u7")), add(learner(4, "u2")), update(voter(1, "u1", "u2")))
 }
 
-func TestThereIsOneLearner(t *testing.T) {
+func TestThereIsAtMostOneLearner(t *testing.T) {
 	clusterOf(t, "VV").expectValidation(ruleLearners, nil, add(learner(3, "u3")))
 
 	c := clusterOf(t, "Vl")

@@ -45,7 +45,7 @@ func TestLaterReadsShareTheNextRound(t *testing.T) {
 }
 
 // A response to any request of the current round completes that round. A response to an earlier round is ignored.
-func TestWhichAnswerCounts(t *testing.T) {
+func TestOnlyAResponseToTheCurrentRoundCounts(t *testing.T) {
 	follow(t, func(f *follower) {
 		a := f.read()
 		f.pass(2 * retryInterval)
@@ -64,7 +64,7 @@ func TestWhichAnswerCounts(t *testing.T) {
 }
 
 // A leader change fails a round that is still waiting for its response, but not one that already has its index.
-func TestAChangeOfTheLeader(t *testing.T) {
+func TestALeaderChangeFailsAnUnconfirmedRound(t *testing.T) {
 	follow(t, func(f *follower) {
 		f.changeLeader()
 		a, b := f.read(), f.read()

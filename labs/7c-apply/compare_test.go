@@ -34,7 +34,7 @@ func TestComparesChooseABranch(t *testing.T) {
 
 // A missing key has version 0, but no compare of its value holds. A key that cannot be read does not count as
 // missing.
-func TestAMissingKey(t *testing.T) {
+func TestComparingAMissingKey(t *testing.T) {
 	m := newMember(t, "a")
 	m.Tell(lang.Text{EN: "b does not exist", ZH: "b不存在"})
 
@@ -67,7 +67,7 @@ func (failingRead) Range(interval.Interval, mvcc.RangeOptions) (mvcc.RangeResult
 	return mvcc.RangeResult{}, errors.New("the read has failed")
 }
 
-func TestEveryKeyOfAnInterval(t *testing.T) {
+func TestACompareChecksEveryKeyInItsInterval(t *testing.T) {
 	m := newMember(t, "a", "b", "c", "c", "d")
 	label := lang.Text{EN: "versions in [a, c) = 1", ZH: "比較「區間[a, c)中所有鍵的version都是1」成立"}
 	explain.Expect(m, ruleEvery, label, true, m.succeeds(versionsAre("a", "c", 1)))

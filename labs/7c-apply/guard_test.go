@@ -97,7 +97,7 @@ func TestWhatAlarmsRefuse(t *testing.T) {
 
 // An entry that exceeds the quota is still executed, but raises the alarm. If it has an error of its own, that
 // error takes precedence over ErrNoSpace.
-func TestAnEntryThatDoesNotFit(t *testing.T) {
+func TestAnEntryOverTheQuotaRaisesTheAlarm(t *testing.T) {
 	m := newMember(t)
 	m.expectGuard(ruleFull, aPut, database{full: true}, outcome{executed: true, raised: 1, err: apply.ErrNoSpace})
 	m.expectGuard(ruleFull, aPut, database{full: true, err: apply.ErrKeyNotFound},

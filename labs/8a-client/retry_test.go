@@ -50,7 +50,7 @@ func TestAWriteIsSentOnce(t *testing.T) {
 	})
 }
 
-func TestRetriesEnd(t *testing.T) {
+func TestRetriesAreLimited(t *testing.T) {
 	for _, c := range []struct {
 		given lang.Text
 		cfg   clientv3.Config

@@ -24,7 +24,7 @@ func TestProgressReachesEveryWatch(t *testing.T) {
 	})
 }
 
-func TestProgressOfAllMovesNoWatch(t *testing.T) {
+func TestStreamProgressDoesNotAdvanceAWatch(t *testing.T) {
 	serve(t, clientv3.Config{}, func(s *server) {
 		s.watch(3)
 		s.progressOfAll(9)

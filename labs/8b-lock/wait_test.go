@@ -35,7 +35,7 @@ func TestWaitersGetTheLockInOrder(t *testing.T) {
 }
 
 // When c leaves the queue, d must continue to wait for the users ahead of it.
-func TestAWaiterLeavesTheMiddle(t *testing.T) {
+func TestAWaiterLeavesTheMiddleOfTheQueue(t *testing.T) {
 	serve(t, func(s *server, a, b, c *user) {
 		d := s.newUser(0xd)
 		lockInTurn(b, a, c, d)

@@ -46,7 +46,7 @@ func TestAnOrderIsSoldOnce(t *testing.T) {
 
 // Each request of ann's sale is delayed in turn, while another office completes a sale. That sale is first for
 // bob, and then for ann's own order.
-func TestTwoOfficesSellAtOnce(t *testing.T) {
+func TestTwoOfficesSellConcurrently(t *testing.T) {
 	h := open(t)
 	other := 0
 	bobFirst := h.overtake(func() { other = h.sell(order("bob", 1), nil) })

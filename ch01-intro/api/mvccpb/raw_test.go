@@ -98,7 +98,7 @@ func TestAccessorsReturnTheFieldsBeforeDamagedBytes(t *testing.T) {
 	}
 }
 
-func TestWithoutValueKeepsTheDamage(t *testing.T) {
+func TestWithoutValueKeepsDamagedBytes(t *testing.T) {
 	r := append(bytes.Clone(example), 0x0a, 9, 'x')
 	_, err := RawKeyValue(r).WithoutValue().Decode()
 	require.Error(t, err)

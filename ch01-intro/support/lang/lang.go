@@ -30,7 +30,7 @@ const (
 var All = []Language{English, Traditional, Simplified}
 
 // A Text holds the same statement in English and in Traditional Chinese. If it is a format string,
-// both versions must use the same formatting verb for each argument. TestTextsSayTheSame checks this.
+// both versions must use the same formatting verb for each argument. TestTextsAreConsistentInBothLanguages checks this.
 type Text struct{ EN, ZH string }
 
 // In returns the text in language l.

@@ -31,7 +31,7 @@ func TestTheEnvironmentChoosesTheLanguage(t *testing.T) {
 	}
 }
 
-func TestTheFlagWins(t *testing.T) {
+func TestTheFlagOverridesTheEnvironment(t *testing.T) {
 	t.Setenv("LC_ALL", "zh_TW.UTF-8")
 	flags := flag.NewFlagSet("demo", flag.ContinueOnError)
 	flags.SetOutput(io.Discard)
@@ -102,7 +102,7 @@ func TestValuesAreNotConverted(t *testing.T) {
 	require.Equal(t, "   文件檔案\n", out.String())
 }
 
-func TestTheTablesHaveOneEntryForAWord(t *testing.T) {
+func TestTheTablesHaveNoDuplicateWords(t *testing.T) {
 	for _, candidates := range entries() {
 		seen := map[string]bool{}
 		for _, e := range candidates {

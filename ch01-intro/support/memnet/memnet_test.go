@@ -180,7 +180,7 @@ func TestHTTPRunsInVirtualTime(t *testing.T) {
 	})
 }
 
-func TestADialTakesARoundTripAndBytesHalfOfIt(t *testing.T) {
+func TestDialsAndWritesAreDelayedByTheRoundTrip(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, began := New(), time.Now()
 		n.RoundTrip = 600 * time.Millisecond

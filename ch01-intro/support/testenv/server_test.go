@@ -70,7 +70,7 @@ func (s *skipping) Fatalf(format string, args ...any) {
 
 // A missing program normally skips the test. If all tests are required to run, it fails the test
 // instead.
-func TestAMissingProgramIsNamed(t *testing.T) {
+func TestAMissingProgramSkipsOrFailsTheTest(t *testing.T) {
 	t.Setenv("PATH", t.TempDir())
 	wants := map[string]string{"": "skip: NOT COMPARED: ", "1": "fail: " + allTests + " is set, but "}
 	for required, want := range wants {

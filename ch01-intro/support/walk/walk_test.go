@@ -155,7 +155,7 @@ func TestALessonComesBeforeTheWalksOfItsChapter(t *testing.T) {
 		"output belongs to the nearest command, even in another section")
 }
 
-func TestNeighborsAreOfTheSameKind(t *testing.T) {
+func TestNeighborsKeepsLessonsAndWalksApart(t *testing.T) {
 	all := []Walk{{ID: "1"}, {ID: "1.1"}, {ID: "2"}, {ID: "2.1"}}
 	for i, want := range [][2]string{{"", "2"}, {"", "2.1"}, {"1", ""}, {"1.1", ""}} {
 		previous, next := Neighbors(all, i)
@@ -274,7 +274,7 @@ func f() {
 	require.ErrorContains(t, err, "31 lines of code")
 }
 
-func TestTheBridge(t *testing.T) {
+func TestReadBridgeParsesAndChecksRows(t *testing.T) {
 	const row = "2.1\traft/raft.go:raft.campaign:7\traft/raft.go:raft.hup:9, api/rpc.proto\tpaper.Start\t\t\n"
 	top := files(english, chinese)
 	top["ch02/paper/election.go"] = file("package paper\n\nfunc Start() {}\n")
@@ -357,7 +357,7 @@ func grow() { // 不缩小。
 }`, comments.Translate(source, lang.Simplified))
 }
 
-func TestAPlaceAndItsURL(t *testing.T) {
+func TestAPlaceRoundTripsThroughItsURL(t *testing.T) {
 	for url, place := range map[string]Place{
 		"https://github.com/etcd-io/etcd/blob/v3.3.8/raft/raft.go#L7": {Tag: BookTag, Path: "raft/raft.go", Line: 7},
 		"https://github.com/etcd-io/raft/blob/v3.7.0/raft.go#L9":      {Tag: TodayTag, Path: "raft/raft.go", Line: 9},

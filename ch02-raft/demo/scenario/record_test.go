@@ -48,7 +48,7 @@ func TestARecordingShowsWhatItsScriptPrints(t *testing.T) {
 	}
 }
 
-func TestABranchKeepsThePastAtEveryStep(t *testing.T) {
+func TestABranchKeepsAllEarlierSteps(t *testing.T) {
 	scene := NewScene("nodes=3 heartbeat=5")
 	whole := steps(t, scene)
 	for i, step := range whole.Steps {

@@ -269,7 +269,7 @@ func TestAllMembersKilledAtOnceKeepAcknowledgedWrites(t *testing.T) {
 	require.NoError(t, sim.Linearizable(c.history))
 }
 
-func TestErrorsSayHowToSolveThem(t *testing.T) {
+func TestStartupErrorsSuggestAFix(t *testing.T) {
 	dir, busy := t.TempDir(), filepath.Join(t.TempDir(), "busy")
 	holder, err := openLog(nil, busy, 1)
 	require.NoError(t, err)

@@ -206,7 +206,7 @@ func TestASyncAfterAFailedSyncSavesNothing(t *testing.T) {
 	require.Less(t, kept, 50)
 }
 
-func TestAFullDisk(t *testing.T) {
+func TestAFullDiskReturnsENOSPC(t *testing.T) {
 	b := newBench(t, 1)
 	b.SetCapacity(100)
 	require.NoError(t, b.f.Preallocate(60))

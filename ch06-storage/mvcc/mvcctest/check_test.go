@@ -160,7 +160,7 @@ func TestEachGuaranteeCanBeBroken(t *testing.T) {
 }
 
 // Premature progress is reported twice: at the progress response, and again when the event arrives.
-func TestProgressIsBrokenTwice(t *testing.T) {
+func TestPrematureProgressIsReportedTwice(t *testing.T) {
 	stream := []Response{events(2, a2), progress(3), events(3, a3)}
 	violations := Check(history(t), Watch{Key: []byte("a"), StartRev: 2}, stream)
 	require.Len(t, violations, 2, "%v", violations)

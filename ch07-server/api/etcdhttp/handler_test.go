@@ -117,7 +117,7 @@ func TestMetricsAreInTheTextFormat(t *testing.T) {
 	require.Regexp(t, `(?m)^etcd_server_health_success [1-9]`, w.Body.String())
 }
 
-func TestCORSNamesOnlyOriginsThatAreAllowed(t *testing.T) {
+func TestCORSEchoesOnlyAllowedOrigins(t *testing.T) {
 	h := CORS([]string{"https://a.example"}, http.NotFoundHandler())
 	allowedByOrigin := map[string]string{"https://a.example": "https://a.example", "https://b.example": "", "": ""}
 	for origin, want := range allowedByOrigin {

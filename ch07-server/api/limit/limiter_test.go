@@ -169,7 +169,7 @@ func TestAClientThatDoesNotReadItsResponseIsClosed(t *testing.T) {
 
 // A client that sends a long request slowly is making progress, so it must not be disconnected like a
 // client that never completes a request.
-func TestALongFirstRequestArrives(t *testing.T) {
+func TestASlowFirstRequestIsNotDisconnected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newTestPort(t, 1)
 		sending, server := c.connect()

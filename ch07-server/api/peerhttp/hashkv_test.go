@@ -27,7 +27,7 @@ func (h hashed) HashHere(revision int64) (Hash, error) {
 }
 
 // The responses were recorded from etcd 3.4.23. The status codes are those that it returns with --logger=zap.
-func TestHashesOfPeers(t *testing.T) {
+func TestPeersServeAndFetchHashes(t *testing.T) {
 	member := hashed{
 		hashes: map[int64]Hash{3: {Sum: 4113788180, Revision: 5, CompactRevision: -1}}, err: mvcc.ErrFutureRev,
 	}

@@ -125,7 +125,7 @@ func TestAGRPCClientOverTLSGetsTheGRPCTransport(t *testing.T) {
 
 // A proxy keeps more watches open on one connection than net/http allows by default. The server must accept
 // them all, and they must not prevent it from stopping.
-func TestManyStreamsOfAProxy(t *testing.T) {
+func TestAProxyCanOpenManyStreams(t *testing.T) {
 	l, config := tlsPort(t)
 	s := reportRoute(t)
 	s.SetMaxStreams(300)

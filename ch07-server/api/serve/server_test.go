@@ -66,7 +66,7 @@ func connect(t *testing.T, l net.Listener) net.Conn {
 	return c
 }
 
-func TestOnePortServesBoth(t *testing.T) {
+func TestOnePortServesGRPCAndHTTP(t *testing.T) {
 	_, l := serving(t)
 	checkHealth(t, l)
 	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
@@ -144,7 +144,7 @@ func TestSlowBytesAreNotLost(t *testing.T) {
 }
 
 // A silent connection must delay neither other connections nor the shutdown (invariant 3 of splitter).
-func TestSilentConnections(t *testing.T) {
+func TestSilentConnectionsDelayNothing(t *testing.T) {
 	s, l := serving(t)
 	var silent []net.Conn
 	for range 20 {

@@ -16,7 +16,7 @@ import (
 )
 
 // The responses were recorded with curl from etcd 3.4.23. The tests in final/e2e compare many more.
-func TestTheLifeOfAUser(t *testing.T) {
+func TestUserLifecycle(t *testing.T) {
 	a := newAPI(t)
 	require.Equal(t, `{"message":"auth: No root user available, please create one"}`,
 		a.ask("", 409, "PUT", "/enable", ""))

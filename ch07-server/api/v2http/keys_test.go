@@ -132,7 +132,7 @@ func TestTimeToLiveAtItsBounds(t *testing.T) {
 }
 
 // The request in the log must be the one that etcd 3.4 would propose, because etcd 3.4 members may apply it.
-func TestTheRequestInTheLog(t *testing.T) {
+func TestProposedRequestsMatchEtcd34(t *testing.T) {
 	m := newTestMember(t)
 	yes, no := true, false
 	m.ask("PUT", "/v2/keys/a/../b//c%2Fd", "") // redirected
@@ -147,7 +147,7 @@ func TestTheRequestInTheLog(t *testing.T) {
 	require.Equal(t, pb.Request{Method: "QGET", Path: "/1", Wait: true, Quorum: true, Recursive: true}, m.last)
 }
 
-func TestErrorsOfTheServer(t *testing.T) {
+func TestAFailedProposalReturnsStatus500(t *testing.T) {
 	m := newTestMember(t)
 	m.proposalErr = errors.New("etcdserver: request timed out")
 	got := m.ask("PUT", "/v2/keys/a", "")

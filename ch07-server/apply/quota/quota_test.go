@@ -101,7 +101,7 @@ func TestTheCostOfARequest(t *testing.T) {
 // A request is refused if it would bring the database exactly to the quota. The numbers were recorded from
 // etcd 3.4.23: the file has 20,480 bytes, a put of the key "a" costs 257 bytes plus the value, and the
 // quota is 20,747 bytes.
-func TestTheLimitItselfIsNotReached(t *testing.T) {
+func TestARequestThatExactlyFillsTheQuotaIsRefused(t *testing.T) {
 	q := New(quiet, 20_480+257+10, func() int64 { return 20_480 }, nil)
 	for name, available := range map[string]func(*pb.InternalRaftRequest) bool{
 		"before the proposal": q.Available, "at apply": q.AvailableAtApply,

@@ -108,7 +108,7 @@ func TestTheExampleInThePackageComment(t *testing.T) {
 	})
 }
 
-func TestALongHistoryIsShortenedEveryHour(t *testing.T) {
+func TestALongRetentionIsCompactedHourly(t *testing.T) {
 	scenario(t, Policy{Period: 24 * time.Hour}, perMinute, func(t *testing.T, c *cluster, _ *Compactor) {
 		require.Empty(t, c.after(24*time.Hour-1), "nothing may be compacted before the retention period has passed")
 		require.Equal(t, []string{"24h0m0s: 1"}, c.after(1))
@@ -197,7 +197,7 @@ func TestNewLeaderCompactsImmediately(t *testing.T) {
 	})
 }
 
-func TestRevisionsAreCountedEveryFiveMinutes(t *testing.T) {
+func TestRevisionModeCompactsEveryFiveMinutes(t *testing.T) {
 	scenario(t, Policy{Revisions: 10}, perMinute, func(t *testing.T, c *cluster, k *Compactor) {
 		require.Empty(t, c.after(10*time.Minute-1), "there are not enough revisions yet")
 		require.Equal(t, []string{"10m0s: 1", "15m0s: 6"}, c.after(5*time.Minute+1))

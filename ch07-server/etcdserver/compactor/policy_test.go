@@ -50,7 +50,7 @@ func TestPolicies(t *testing.T) {
 	}
 }
 
-func TestAPolicyAsText(t *testing.T) {
+func TestPolicyString(t *testing.T) {
 	require.Equal(t, "keep 1h30m0s", Policy{Period: 90 * time.Minute}.String())
 	require.Equal(t, "keep 5 revisions", Policy{Revisions: 5}.String())
 	require.Equal(t, "off", Policy{}.String())

@@ -48,7 +48,7 @@ func TestUnlockAfterAFailedLock(t *testing.T) {
 
 // The program stops waiting but keeps its lease for other locks, so its key has to be removed even if
 // the first attempt fails.
-func TestACanceledLockLeavesTheQueueThoughItsLeaseContinues(t *testing.T) {
+func TestACanceledLockRetriesRemovingItsKey(t *testing.T) {
 	s := newServer(t)
 	owner, lease := concurrency.NewMutex(s.session(), "lock"), s.session().Lease()
 	require.NoError(t, owner.Lock(soon(t)))
@@ -72,7 +72,7 @@ func TestACanceledLockLeavesTheQueueThoughItsLeaseContinues(t *testing.T) {
 
 // A waiter leaves the queue, and later gets the lock with the same session. Then the request with which
 // it left arrives a second time. That request must not release the lock.
-func TestLateRequestTakesNoLock(t *testing.T) {
+func TestALateDeleteDoesNotReleaseTheLock(t *testing.T) {
 	s := newServer(t)
 	a, b := concurrency.NewMutex(s.session(), "lock"), concurrency.NewMutex(s.session(), "lock")
 	require.NoError(t, a.Lock(soon(t)))

@@ -36,7 +36,7 @@ func TestContextEndsWhileWaiting(t *testing.T) {
 	require.NoError(t, <-waiting, "the session can wait again")
 }
 
-func TestOwnKeyIsGone(t *testing.T) {
+func TestAWaiterWhoseKeyIsDeletedRejoinsTheQueue(t *testing.T) {
 	s := newServer(t)
 	ctx, client := soon(t), s.client()
 	unlucky := s.session()

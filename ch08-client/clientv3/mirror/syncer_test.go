@@ -32,9 +32,9 @@ func fill(t *testing.T, client *clientv3.Client, n int, value string) {
 	}
 }
 
-// TestBaseAndUpdatesAreTheWholeStore changes keys while SyncBase is reading them. Applying the updates
+// TestBaseAndUpdatesReproduceTheStore changes keys while SyncBase is reading them. Applying the updates
 // to the base must produce the contents of the store, and no update may repeat a part of the base.
-func TestBaseAndUpdatesAreTheWholeStore(t *testing.T) {
+func TestBaseAndUpdatesReproduceTheStore(t *testing.T) {
 	for _, prefix := range []string{"k", ""} {
 		ctx := soon(t)
 		client := v3rpctest.Client(t, v3rpctest.Start(t))

@@ -173,7 +173,7 @@ func events(w clientv3.WatchChan, last string) (lines []string) {
 	return append(lines, "ended")
 }
 
-func TestKeysOfALease(t *testing.T) {
+func TestALeaseListsOnlyKeysInTheNamespace(t *testing.T) {
 	ctx := soon(t)
 	client := v3rpctest.Client(t, v3rpctest.Start(t))
 	below := NewLease(client, "in/")

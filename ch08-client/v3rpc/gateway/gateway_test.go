@@ -136,7 +136,7 @@ func TestAWatchRespondsWhileItsBodyIsOpen(t *testing.T) {
 
 // The server ends a stream while the client still has the body open. The client gets the error, and
 // the gateway does not wait for the rest of the body.
-func TestAStreamThatFails(t *testing.T) {
+func TestAStreamErrorReachesTheClient(t *testing.T) {
 	u, address := serving(t, 1<<20)
 	up, down, _ := openWatch(t, address)
 	_, err := io.WriteString(up, `{"create_request":{"watch_id":9}}`)

@@ -32,7 +32,7 @@ func (m *limited) serveProxies() *tls.Config {
 
 // A proxy's watch is served by net/http. It must outlast the HTTP timeouts, and its connection must not
 // be closed to make room for another client.
-func TestAProxyIsNotRefused(t *testing.T) {
+func TestAProxysWatchKeepsItsConnection(t *testing.T) {
 	withLimits(t, 1, func(m *limited) {
 		conn, err := grpc.NewClient("passthrough:///tls:443",
 			grpc.WithTransportCredentials(credentials.NewTLS(m.serveProxies())),

@@ -312,7 +312,7 @@ func TestASignInWaitsForThePasswordSemaphore(t *testing.T) {
 
 // A snapshot prevents pages of the database from being reused. The server therefore disconnects a client
 // that does not read its snapshot, even if no other client needs the connection.
-func TestAnUnreadSnapshotEnds(t *testing.T) {
+func TestAnUnreadSnapshotTimesOut(t *testing.T) {
 	withLimits(t, 2, func(m *limited) {
 		request := calls(1, "Maintenance/Snapshot", 0, &pb.SnapshotRequest{})
 		conn := m.dial(append(request, 0, 0, 0, byte(http2.FrameData), byte(http2.FlagDataEndStream), 0, 0, 0, 1))

@@ -315,7 +315,7 @@ func TestTheTimeoutEndsTheLoad(t *testing.T) {
 	require.ErrorContains(t, err, "not done after 200ms")
 }
 
-func TestMistakesOnTheCommandLine(t *testing.T) {
+func TestInvalidArgumentsAreRejected(t *testing.T) {
 	for _, c := range []struct{ args, want string }{
 		{"fly", "unknown command"},
 		{"compare fly", `invalid argument "fly"`},

@@ -24,7 +24,7 @@ func startStorm(t *testing.T, ctx context.Context, args ...string) (*program, ch
 	return c, status
 }
 
-func TestAStorm(t *testing.T) {
+func TestAnInterruptedStormReportsAndCleansUp(t *testing.T) {
 	testenv.Long(t)
 	ctx, interrupt := context.WithCancel(t.Context())
 	c, status := startStorm(t, ctx, "-for", "1h", "-faults", "kill,partition,compact")

@@ -81,7 +81,7 @@ m2 | disk full
 
 // A disconnected leader still believes that it leads, so one poll may show the old leader and the next
 // poll the new one, with no leaderless poll in between.
-func TestTheTimeWithoutALeaderBeginsWhenTheLastOneWasSeen(t *testing.T) {
+func TestLeaderlessTimeStartsWhenTheOldLeaderWasLastSeen(t *testing.T) {
 	var out strings.Builder
 	v := newChanges(newScreen(&out, options{}))
 	v.update(members(2, 1, 1, 1), time.Unix(0, 0))

@@ -163,7 +163,7 @@ func lines(table string) [][]string {
 	return out
 }
 
-func TestNoFlagOfAnyVersionIsUnknown(t *testing.T) {
+func TestFlagsOfAllVersionsAreRecognized(t *testing.T) {
 	for _, args := range lines(accepted) {
 		o, err := parse(args, nil)
 		require.NoError(t, err, args)
@@ -182,7 +182,7 @@ func TestNoFlagOfAnyVersionIsUnknown(t *testing.T) {
 }
 
 // A single error must name all the flags that the operator has to remove.
-func TestAllRefusedFlagsAreNamedAtOnce(t *testing.T) {
+func TestOneErrorNamesAllRefusedFlags(t *testing.T) {
 	var all []string
 	for _, args := range lines(refused) {
 		all = append(all, args...)

@@ -83,7 +83,7 @@ func TestTheLastOfARepeatedKeyWins(t *testing.T) {
 	require.Equal(t, []string{"name in line 1 of the configuration file is overridden by a later line"}, o.warnings)
 }
 
-func TestFilesThatCannotBeRead(t *testing.T) {
+func TestInvalidConfigFilesAreRejected(t *testing.T) {
 	for text, want := range map[string]string{
 		"a: [":                           "did not find expected node content",
 		"just words":                     "cannot unmarshal",

@@ -80,7 +80,7 @@ func TestUnknownVariablesAreMentionedByNameOnly(t *testing.T) {
 	}, o.warnings)
 }
 
-func TestHelpAndVersionNeedNothingElse(t *testing.T) {
+func TestHelpAndVersionNeedNoOtherFlags(t *testing.T) {
 	for _, flag := range []string{"-h", "--help", "-help"} {
 		_, err := parse([]string{flag}, nil)
 		require.ErrorIs(t, err, pflag.ErrHelp)

@@ -45,7 +45,7 @@ func TestLogLinesMatchZap(t *testing.T) {
 }
 
 // Logging a nil pointer must not panic.
-func TestNothingIsLoggedAsNull(t *testing.T) {
+func TestLoggingANilPointerDoesNotPanic(t *testing.T) {
 	for _, logger := range []string{"zap", "slog"} {
 		logNil := func(lg *slog.Logger) { lg.Info("m", "url", (*url.URL)(nil)) }
 		line := logged(t, logOptions{level: "info", logger: logger}, logNil)

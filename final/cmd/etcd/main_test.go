@@ -92,7 +92,7 @@ func startServerIn(t *testing.T, environ []string, args ...string) *server {
 
 // Scripts wait for the log line "ready to serve client requests", so the server must respond to requests
 // as soon as it has logged that line.
-func TestReadyMeansReady(t *testing.T) {
+func TestTheServerRespondsOnceItLogsReady(t *testing.T) {
 	s := startServer(t)
 	resp, err := http.Get("http://" + s.client + "/health")
 	require.NoError(t, err)

@@ -15,7 +15,7 @@ import (
 
 // The snapshot file is a FIFO, so the restore blocks at its first step, which is opening that file. The
 // data directory then looks as it would if the process had been killed at that moment.
-func TestAnInterruptedRestoreIsNotStarted(t *testing.T) {
+func TestAMemberRefusesAnUnfinishedRestore(t *testing.T) {
 	dir, fifo := filepath.Join(t.TempDir(), "data"), filepath.Join(t.TempDir(), "s.db")
 	require.NoError(t, unix.Mkfifo(fifo, 0o600))
 	var restoring sync.WaitGroup

@@ -131,7 +131,7 @@ func TestARestoreCanRaiseTheRevision(t *testing.T) {
 }
 
 // etcd 3.4 does not know which member is corrupt, and raises the alarm for member 0.
-func TestAnAlarmWithoutAMember(t *testing.T) {
+func TestAnAlarmWithoutAMemberIDIsReported(t *testing.T) {
 	member := v3rpctest.Start(t)
 	client := v3rpctest.Client(t, member)
 	_, err := stub.NewMaintenanceClient(client.ActiveConnection()).Alarm(t.Context(),

@@ -107,7 +107,7 @@ func TestAChannelIsCutAndRestored(t *testing.T) {
 	b.waitFor(`$('[data-channel="stream msgapp"] [data-fate=arrived]')`)
 }
 
-func TestALectureNeedsOnlyThePicture(t *testing.T) {
+func TestPresentationModeShowsOnlyThePicture(t *testing.T) {
 	b := newTab(t, pages)
 	b.open("/en/ch06-storage/book/en/6.2.1c.md")
 	b.waitSentence("")

@@ -23,7 +23,7 @@ func (b *tab) setSpeed(speed string) {
 	eval[any](b, `($("[name=speed]").value = "`+speed+`") && $("[name=speed]").dispatchEvent(new Event("change"))`)
 }
 
-func TestThePlaygroundRunsThroughActions(t *testing.T) {
+func TestThePlaygroundKeepsRunningDuringActions(t *testing.T) {
 	const layout = `JSON.stringify($$("[data-node] > .anchor, .actions button").map(e => e.getBoundingClientRect()))`
 	b := newTab(t, pages)
 	b.resize(390, 844)
@@ -61,7 +61,7 @@ func TestAMovingMessageCanBeDelayedAndDropped(t *testing.T) {
 	b.waitFor(`location.search.includes("drop") && !$("[aria-label$=delayed]") && $("#play").ariaLabel === "Pause"`)
 }
 
-func TestAWallByDraggingAndByKeyboard(t *testing.T) {
+func TestPartitioningByDraggingAndByKeyboard(t *testing.T) {
 	b := newTab(t, pages)
 	b.open("/en/playground?step=40")
 	b.waitStep(40)

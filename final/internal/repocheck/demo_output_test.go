@@ -93,7 +93,7 @@ func shows(want, line string) bool {
 	return regexp.MustCompile("^" + pattern + "$").MatchString(strings.TrimRight(line, " "))
 }
 
-func TestTheRuleOfSamplesCanFail(t *testing.T) {
+func TestTheSampleOutputCheckCanFail(t *testing.T) {
 	const output = "one\n\ntwo  \nthree: 3\nfour\ntwo\nfive"
 	for _, c := range []struct {
 		name, sample string

@@ -120,7 +120,7 @@ func TestNothingIsCopiedFromEtcd(t *testing.T) {
 	}
 }
 
-func TestTheRuleOfCopiesCanFail(t *testing.T) {
+func TestTheCopyCheckCanFail(t *testing.T) {
 	const sentence = "one two three four five six seven eight nine ten eleven twelve"
 	code := "package p\nfunc f() {\n" + strings.Repeat("defer a(b)\n", 13)
 	known := passages{}

@@ -66,7 +66,7 @@ func hasHeading(top fs.FS, document, anchor string) bool {
 	return false
 }
 
-func TestTheRuleOfLinksCanFail(t *testing.T) {
+func TestTheLinkCheckCanFail(t *testing.T) {
 	top := fstest.MapFS{"a/one.md": {Data: []byte("## From etcd 3.4\ntext\n")}, "two.md": {}}
 	require.Empty(t, deadLinks(top, "a/one.md", "[a](../two.md) [b](#from-etcd-34) [c](https://etcd.io) `f[T](x)`"))
 	require.Equal(t, []string{"1: no file a/two.md", "2: no heading #text in a/one.md"},
@@ -115,7 +115,7 @@ func TestChineseDocumentsHaveFullWidthPunctuation(t *testing.T) {
 // arguments.
 var notEverywhere = regexp.MustCompile(`(?m)^(go .*[#|~$']|[A-Z_]+=\S* go ).*`)
 
-func TestCommandsOfGuidesSuitEveryShell(t *testing.T) {
+func TestDocumentedCommandsWorkInEveryShell(t *testing.T) {
 	for _, name := range glob(t, "README*.md", "*/README*.md", "*/*/README*.md", "labs/*.md", "ch*/book/*/*.md") {
 		if found := notEverywhere.FindAllString(readFile(t, name), -1); found != nil {
 			t.Errorf("%s: %q", name, found)

@@ -38,7 +38,7 @@ type goPackage struct {
 
 // A chapter may import only earlier chapters, in its libraries, commands and tests alike. This lets
 // people read the chapters in order.
-func TestImportsPointDownThePage(t *testing.T) {
+func TestChaptersImportOnlyEarlierChapters(t *testing.T) {
 	for _, system := range []string{"linux", "darwin", "windows"} { // files differ by system
 		packages := listPackages(t, system)
 		require.NotEmpty(t, packages)
@@ -90,8 +90,8 @@ func TestTheLabsProgramLinksNoServer(t *testing.T) {
 // notOfTheServer matches the packages that exist only to teach or to test.
 var notOfTheServer = regexp.MustCompile(`^` + module + `/(.*/)?(support|book|demo|sim)(/|$)`)
 
-// TestTheServerStandsAlone checks that the server links no part of the course, even indirectly.
-func TestTheServerStandsAlone(t *testing.T) {
+// TestTheServerLinksNoCourseCode checks that the server links no part of the course, even indirectly.
+func TestTheServerLinksNoCourseCode(t *testing.T) {
 	for _, system := range []string{"linux", "darwin", "windows"} {
 		list := exec.Command("go", "list", "-deps", "-f", `{{.ImportPath}} {{join .Imports " "}}`, "./final/cmd/etcd")
 		list.Env = append(os.Environ(), "GOOS="+system, "GOARCH=amd64", "CGO_ENABLED=0")

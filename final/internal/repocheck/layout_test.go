@@ -19,8 +19,8 @@ var ofTheCourse = regexp.MustCompile(`^` + module + `/ch[^/]*($|/(book|demo|sim|
 // demonstration has to be a scene.
 var toolsOfChapters = regexp.MustCompile(`/cmd/(dumplogs|raftexample)$`)
 
-// TestAChapterShowsTheBook checks that the chapters have the layout that ARCHITECTURE.md describes.
-func TestAChapterShowsTheBook(t *testing.T) {
+// TestChaptersFollowTheLayout checks that the chapters have the layout that ARCHITECTURE.md describes.
+func TestChaptersFollowTheLayout(t *testing.T) {
 	assert.Empty(t, misplaced(listPackages(t, "linux")))
 	inChapters := glob(t, "ch*/*.go")
 	atTheTop, _ := fs.Glob(os.DirFS("."), "*.go")
@@ -47,7 +47,7 @@ func misplaced(packages []goPackage) (lines []string) {
 	return lines
 }
 
-func TestTheRuleOfFoldersCanFail(t *testing.T) {
+func TestTheLayoutCheckCanFail(t *testing.T) {
 	require.Equal(t, []string{
 		"insideetcd/ch05-x/cmd/show is a second program of its chapter: make it a scene",
 		"insideetcd/ch05-x/wal is part of etcd, and imports insideetcd/ch05-x/sim/simdisk of the course",

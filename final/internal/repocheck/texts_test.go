@@ -18,13 +18,13 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// TestTextsSayTheSame checks these rules for every lang.Text in the programs and the labs:
+// TestTextsAreConsistentInBothLanguages checks these rules for every lang.Text in the programs and the labs:
 //   - It has both languages, with the same verb for each argument.
 //   - A headline takes at most 100 columns. (Explanations are folded, see lang.Story.)
 //   - The Chinese has full-width punctuation, as it is printed in Taiwan.
 //
 // A test cannot check that both have the same meaning.
-func TestTextsSayTheSame(t *testing.T) {
+func TestTextsAreConsistentInBothLanguages(t *testing.T) {
 	files, texts := token.NewFileSet(), 0
 	err := filepath.WalkDir(".", func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() || !strings.HasSuffix(path, ".go") {
@@ -51,7 +51,7 @@ func TestTextsSayTheSame(t *testing.T) {
 	require.NotZero(t, texts)
 }
 
-func TestTheRuleOfTextsCanFail(t *testing.T) {
+func TestTheTranslationCheckCanFail(t *testing.T) {
 	for wrong, text := range map[string]lang.Text{
 		"":                           {EN: "S%d leads", ZH: "S%d當選。"},
 		"not in both languages":      {EN: "S1 leads"},

@@ -178,7 +178,7 @@ func isShown(top fs.FS, id string) bool {
 }
 
 // Each rule for walks is violated once.
-func TestTheRuleOfWalksCanFail(t *testing.T) {
+func TestTheWalkCheckCanFail(t *testing.T) {
 	top := fstest.MapFS{
 		"ch02-x/main.go":            {Data: []byte("package main // Cut\n")},
 		"ch02-x/book/elsewhere.txt": {Data: []byte("MsgApp\n")},

@@ -15,7 +15,7 @@ import (
 
 // Clusters of real nodes are tested in labs/own.
 
-func TestALeaseHasTheTimeThatTheNodeHasPromised(t *testing.T) {
+func TestRemainingLeaseTimeFollowsTheNodesResponses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newServer(Config{SharedDir: t.TempDir()})
 		for i, step := range []struct {

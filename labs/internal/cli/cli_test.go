@@ -247,7 +247,7 @@ func TestAnUnknownCommandSuggestsTheNearest(t *testing.T) {
 	require.Contains(t, l.runs("chekc -lang zh-TW"), "你要找的是check嗎？")
 }
 
-func TestTheCommandsKnowTheTrack(t *testing.T) {
+func TestTheCommandsRecognizeTheOwnTrack(t *testing.T) {
 	l := newLearner(t)
 	require.Contains(t, l.runs("list"), "own.3  Replication")
 	for _, id := range []string{" own", " own.3"} {

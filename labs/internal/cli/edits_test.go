@@ -45,9 +45,9 @@ func edits(t *testing.T, root string) map[string]func(*overlay.Overlay) error {
 	return all
 }
 
-// TestEveryEditFitsTheCode reports each edit whose target no longer exists in the code. When long tests are
+// TestEveryEditStillAppliesToTheCode reports each edit whose target no longer exists in the code. When long tests are
 // enabled, it also reports each edit that no longer compiles.
-func TestEveryEditFitsTheCode(t *testing.T) {
+func TestEveryEditStillAppliesToTheCode(t *testing.T) {
 	root := newLearner(t).clone
 	edited := map[string]*overlay.Overlay{}
 	for name, edit := range edits(t, root) {

@@ -71,7 +71,7 @@ func TestAnOldAssignmentFileIsExplained(t *testing.T) {
 	require.Contains(t, newLearner(t).runs("start 2A "+t.TempDir()+" -assignment ann.json"), "-student ID")
 }
 
-func TestALabEndsWithARun(t *testing.T) {
+func TestRunUsesTheStudentsCode(t *testing.T) {
 	testenv.Long(t)
 	l := newLearner(t)
 	l.starts("")

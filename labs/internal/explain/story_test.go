@@ -47,7 +47,7 @@ func TestAFailureShowsTheStorySoFar(t *testing.T) {
 	require.Regexp(t, `^seed 7\n… 13 lines omitted\nday 11\n(.*\n)*day 39$`, s.Given())
 }
 
-func TestWordsAreATextOrAString(t *testing.T) {
+func TestSprintfAcceptsATextOrAString(t *testing.T) {
 	defer func(before lang.Language) { language = before }(language)
 	term := lang.Text{EN: "term %d", ZH: "任期%d"}
 	for in, want := range map[lang.Language]string{lang.English: "term 7", lang.Traditional: "任期7"} {
