@@ -2,7 +2,6 @@ package paper
 
 import (
 	"encoding/binary"
-	"fmt"
 	"math/rand/v2"
 	"testing"
 )
@@ -163,7 +162,7 @@ func TestEveryMessageHasAName(t *testing.T) {
 	for len(p.data) > 0 {
 		b := p.body()
 		seen[b.Kind()] = true
-		if fmt.Sprint(b.Kind(), " ", b) == "" || b.String() == "" {
+		if b.Kind().String() == "" || b.String() == "" {
 			t.Fatalf("%T has no name", b)
 		}
 	}

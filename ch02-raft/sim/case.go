@@ -154,125 +154,125 @@ func mask(bits uint64) string {
 // because runs with only a few kinds find more bugs than runs with every kind. This technique is known
 // as swarm testing.
 func Draw(engine string, nodes int, seed uint64) Case {
-	d := dice{rand.New(rand.NewPCG(seed, uint64(nodes)))}
-	c := Case{Engine: engine, Nodes: nodes, Seed: seed, Rates: drawRates(d)}
-	for _, draw := range []func(dice, *Case){
+	rng := random{rand.New(rand.NewPCG(seed, uint64(nodes)))}
+	c := Case{Engine: engine, Nodes: nodes, Seed: seed, Rates: drawRates(rng)}
+	for _, draw := range []func(random, *Case){
 		drawRequests, drawCrashes, drawCuts, drawElectionFaults, drawLags, drawDisks, drawTransfers,
 	} {
-		draw(d, &c)
+		draw(rng, &c)
 	}
 	slices.SortStableFunc(c.Actions, func(a, b Action) int { return int(a.At - b.At) })
 	return c
 }
 
-// dice is the source of randomness from which a [Case] is generated.
-type dice struct{ *rand.Rand }
+// random is the source of randomness from which a [Case] is generated.
+type random struct{ *rand.Rand }
 
 // oneIn returns true with probability 1/n.
-func (d dice) oneIn(n int) bool { return d.IntN(n) == 0 }
+func (rng random) oneIn(n int) bool { return rng.IntN(n) == 0 }
 
 // between returns a number in [low, high].
-func (d dice) between(low, high int64) int64 { return low + d.Int64N(high-low+1) }
+func (rng random) between(low, high int64) int64 { return low + rng.Int64N(high-low+1) }
 
 // choose returns one of its arguments at random.
-func (d dice) choose(choices ...int64) int64 { return choices[d.IntN(len(choices))] }
+func (rng random) choose(choices ...int64) int64 { return choices[rng.IntN(len(choices))] }
 
-func drawRates(d dice) Rates {
+func drawRates(rng random) Rates {
 	r := Rates{
-		Ticks:          d.between(300, 900),
-		ElectionTicks:  int(d.choose(5, 10, 10, 20)),
-		HeartbeatTicks: int(d.choose(1, 2, 3)),
-		PreVote:        d.oneIn(2),
-		CheckQuorum:    d.oneIn(2),
-		DelayMin:       d.between(50, 1000),
+		Ticks:          rng.between(300, 900),
+		ElectionTicks:  int(rng.choose(5, 10, 10, 20)),
+		HeartbeatTicks: int(rng.choose(1, 2, 3)),
+		PreVote:        rng.oneIn(2),
+		CheckQuorum:    rng.oneIn(2),
+		DelayMin:       rng.between(50, 1000),
 	}
-	r.DelayMax = r.DelayMin + d.choose(0, 2000, 5000, Tick, 2*Tick)
-	r.LeaseRead = r.CheckQuorum && d.oneIn(2)
-	r.TimeoutTicks = d.choose(1, 2, 4) * int64(r.ElectionTicks)
-	if d.oneIn(2) {
-		r.DriftPercent = int(d.between(1, 10))
-	} else if d.oneIn(3) && r.ElectionTicks >= 10 {
+	r.DelayMax = r.DelayMin + rng.choose(0, 2000, 5000, Tick, 2*Tick)
+	r.LeaseRead = r.CheckQuorum && rng.oneIn(2)
+	r.TimeoutTicks = rng.choose(1, 2, 4) * int64(r.ElectionTicks)
+	if rng.oneIn(2) {
+		r.DriftPercent = int(rng.between(1, 10))
+	} else if rng.oneIn(3) && r.ElectionTicks >= 10 {
 		r.DriftPercent = 30 // far worse than real clocks, to expose engines that ignore drift
 	}
 
-	if d.oneIn(2) {
-		r.Late = int(d.choose(1, 10, 50, 200))
-		r.LateMax = d.between(Tick, 60*Tick)
+	if rng.oneIn(2) {
+		r.Late = int(rng.choose(1, 10, 50, 200))
+		r.LateMax = rng.between(Tick, 60*Tick)
 	}
-	if d.oneIn(2) {
-		r.Loss = int(d.choose(1, 10, 50, 150))
+	if rng.oneIn(2) {
+		r.Loss = int(rng.choose(1, 10, 50, 150))
 	}
-	if d.oneIn(2) {
-		r.Repeat = int(d.choose(1, 10, 100))
+	if rng.oneIn(2) {
+		r.Repeat = int(rng.choose(1, 10, 100))
 	}
-	r.Ordered = d.oneIn(4)
+	r.Ordered = rng.oneIn(4)
 
-	if !d.oneIn(3) {
-		r.SyncMin = d.between(0, 500)
-		r.SyncMax = r.SyncMin + d.choose(1000, 5000, Tick, 3*Tick)
+	if !rng.oneIn(3) {
+		r.SyncMin = rng.between(0, 500)
+		r.SyncMax = r.SyncMin + rng.choose(1000, 5000, Tick, 3*Tick)
 	}
-	if d.oneIn(4) {
-		r.ApplyMax = d.choose(1000, Tick, 3*Tick)
+	if rng.oneIn(4) {
+		r.ApplyMax = rng.choose(1000, Tick, 3*Tick)
 	}
-	r.LoseTail = !d.oneIn(4)
-	r.Torn = d.oneIn(2)
-	if !d.oneIn(3) {
-		r.CompactEvery = uint64(d.between(2, 30))
+	r.LoseTail = !rng.oneIn(4)
+	r.Torn = rng.oneIn(2)
+	if !rng.oneIn(3) {
+		r.CompactEvery = uint64(rng.between(2, 30))
 	}
-	r.KeepEvery = uint64(d.choose(0, 1, 1, 5))
+	r.KeepEvery = uint64(rng.choose(0, 1, 1, 5))
 	return r
 }
 
 // atRandomTimes calls f with a series of random times during the fault phase of a run. On average, the
 // times are mean microseconds apart. The number of calls is capped, because too many faults would keep
 // anything else from happening.
-func atRandomTimes(d dice, c *Case, mean int64, f func(at int64)) {
+func atRandomTimes(rng random, c *Case, mean int64, f func(at int64)) {
 	const maxCalls = 2000
-	at := d.between(0, 2*mean)
+	at := rng.between(0, 2*mean)
 	for n := 0; n < maxCalls && at < c.Rates.Ticks*Tick; n++ {
 		f(at)
-		at += d.between(1, 2*mean)
+		at += rng.between(1, 2*mean)
 	}
 }
 
 func (c *Case) add(a Action) { c.Actions = append(c.Actions, a) }
 
 // randomServer returns the ID of a random server, or 0 to mean the leader.
-func randomServer(d dice, c *Case) uint64 {
-	if d.oneIn(3) {
+func randomServer(rng random, c *Case) uint64 {
+	if rng.oneIn(3) {
 		return 0
 	}
-	return uint64(d.between(1, int64(c.Nodes)))
+	return uint64(rng.between(1, int64(c.Nodes)))
 }
 
 // timeouts returns a random duration of up to n election timeouts. Faults are timed on this scale
 // because most bugs show up while the leader is changing.
-func (c *Case) timeouts(d dice, n int64) int64 {
-	return d.between(1, n*int64(c.Rates.ElectionTicks)*Tick)
+func (c *Case) timeouts(rng random, n int64) int64 {
+	return rng.between(1, n*int64(c.Rates.ElectionTicks)*Tick)
 }
 
-func drawRequests(d dice, c *Case) {
-	if d.oneIn(16) {
+func drawRequests(rng random, c *Case) {
+	if rng.oneIn(16) {
 		return
 	}
 
-	keys := d.between(1, 4)
-	reads := int(d.between(0, 6)) // out of every 10 requests
-	swaps := int(d.between(0, 3))
-	requests := d.between(20, 150)
-	toLeaders := int(d.between(0, 3))
-	atRandomTimes(d, c, c.Rates.Ticks*Tick/requests, func(at int64) {
+	keys := rng.between(1, 4)
+	reads := int(rng.between(0, 6)) // out of every 10 requests
+	swaps := int(rng.between(0, 3))
+	requests := rng.between(20, 150)
+	toLeaders := int(rng.between(0, 3))
+	atRandomTimes(rng, c, c.Rates.Ticks*Tick/requests, func(at int64) {
 		kind := Put
-		switch n := d.IntN(10); {
+		switch n := rng.IntN(10); {
 		case n < reads:
 			kind = Get
 		case n < reads+swaps:
 			kind = CAS
 		}
-		for range d.choose(1, 1, 1, 3) { // sometimes send several concurrently
-			node := uint64(d.between(1, int64(c.Nodes)))
-			a := Action{At: at, Kind: kind, Node: node, Key: string(rune('a' + d.Int64N(keys)))}
-			if d.IntN(4) < toLeaders {
+		for range rng.choose(1, 1, 1, 3) { // sometimes send several concurrently
+			node := uint64(rng.between(1, int64(c.Nodes)))
+			a := Action{At: at, Kind: kind, Node: node, Key: string(rune('a' + rng.Int64N(keys)))}
+			if rng.IntN(4) < toLeaders {
 				a.Node = 0
 			}
 			c.add(a)
@@ -280,45 +280,48 @@ func drawRequests(d dice, c *Case) {
 	})
 }
 
-func drawCrashes(d dice, c *Case) {
-	if d.oneIn(3) {
+func drawCrashes(rng random, c *Case) {
+	if rng.oneIn(3) {
 		return
 	}
 
-	down := d.choose(Tick/5, 2*Tick, c.timeouts(d, 2), c.timeouts(d, 10))
-	writing := d.IntN(5)
-	atRandomTimes(d, c, c.timeouts(d, 15), func(at int64) {
-		a := Action{At: at, Kind: Crash, Node: randomServer(d, c), For: d.between(1, 2*down), Arg: d.Uint64() >> 40}
-		if d.IntN(4) < writing {
+	down := rng.choose(Tick/5, 2*Tick, c.timeouts(rng, 2), c.timeouts(rng, 10))
+	writing := rng.IntN(5)
+	atRandomTimes(rng, c, c.timeouts(rng, 15), func(at int64) {
+		node := randomServer(rng, c)
+		a := Action{At: at, Kind: Crash, Node: node, For: rng.between(1, 2*down), Arg: rng.Uint64() >> 40}
+		if rng.IntN(4) < writing {
 			a.Kind = CrashWriting
 		}
 		c.add(a)
-		if d.oneIn(20) { // a power failure takes down every server
+		if rng.oneIn(20) { // a power failure takes down every server
 			for id := 1; id <= c.Nodes; id++ {
-				when := at + d.between(0, 3000)
-				c.add(Action{At: when, Kind: Crash, Node: uint64(id), For: d.between(1, 2*down), Arg: d.Uint64() >> 40})
+				when := at + rng.between(0, 3000)
+				length := rng.between(1, 2*down)
+				c.add(Action{At: when, Kind: Crash, Node: uint64(id), For: length, Arg: rng.Uint64() >> 40})
 			}
 		}
 	})
 }
 
-func drawCuts(d dice, c *Case) {
-	if d.oneIn(3) || c.Nodes == 1 {
+func drawCuts(rng random, c *Case) {
+	if rng.oneIn(3) || c.Nodes == 1 {
 		return
 	}
 
 	var kinds []string // may contain duplicates, so some runs have only one kind
-	for range d.between(1, 3) {
-		kinds = append(kinds, []string{Partition, Isolate, Mute, Deafen, Cut}[d.IntN(5)])
+	for range rng.between(1, 3) {
+		kinds = append(kinds, []string{Partition, Isolate, Mute, Deafen, Cut}[rng.IntN(5)])
 	}
-	length := c.timeouts(d, 6)
-	atRandomTimes(d, c, c.timeouts(d, 15), func(at int64) {
-		a := Action{At: at, Kind: kinds[d.IntN(len(kinds))], Node: randomServer(d, c), For: d.between(1, 2*length)}
+	length := c.timeouts(rng, 6)
+	atRandomTimes(rng, c, c.timeouts(rng, 15), func(at int64) {
+		kind := kinds[rng.IntN(len(kinds))]
+		a := Action{At: at, Kind: kind, Node: randomServer(rng, c), For: rng.between(1, 2*length)}
 		switch a.Kind {
 		case Partition:
-			a.Node, a.Arg = 0, uint64(d.between(1, 1<<c.Nodes-2))
+			a.Node, a.Arg = 0, uint64(rng.between(1, 1<<c.Nodes-2))
 		case Cut:
-			a.Peer = uint64(d.between(1, int64(c.Nodes)))
+			a.Peer = uint64(rng.between(1, int64(c.Nodes)))
 		}
 		c.add(a)
 	})
@@ -326,47 +329,48 @@ func drawCuts(d dice, c *Case) {
 
 // drawElectionFaults adds faults that disrupt leaders shortly after they are elected. Such faults
 // produce many terms and divergent logs, as in Figure 8 of the Raft paper.
-func drawElectionFaults(d dice, c *Case) {
-	if d.oneIn(2) {
+func drawElectionFaults(rng random, c *Case) {
+	if rng.oneIn(2) {
 		return
 	}
 
 	kinds := []string{CrashElected, IsolateElected, MuteElected, DeafenElected}
-	kinds = kinds[:d.between(1, 4)]
-	delay := d.choose(Tick/2, 2*Tick, c.timeouts(d, 2))
-	length := d.choose(Tick, c.timeouts(d, 3), c.timeouts(d, 6))
-	atRandomTimes(d, c, c.timeouts(d, 6), func(at int64) {
-		kind := kinds[d.IntN(len(kinds))]
-		c.add(Action{At: at, Kind: kind, For: d.between(1, 2*length), Arg: uint64(d.between(0, delay))})
+	kinds = kinds[:rng.between(1, 4)]
+	delay := rng.choose(Tick/2, 2*Tick, c.timeouts(rng, 2))
+	length := rng.choose(Tick, c.timeouts(rng, 3), c.timeouts(rng, 6))
+	atRandomTimes(rng, c, c.timeouts(rng, 6), func(at int64) {
+		kind := kinds[rng.IntN(len(kinds))]
+		c.add(Action{At: at, Kind: kind, For: rng.between(1, 2*length), Arg: uint64(rng.between(0, delay))})
 	})
 }
 
-func drawLags(d dice, c *Case) {
-	if d.oneIn(2) {
+func drawLags(rng random, c *Case) {
+	if rng.oneIn(2) {
 		return
 	}
-	atRandomTimes(d, c, c.timeouts(d, 10), func(at int64) {
-		c.add(Action{At: at, Kind: Lag, Node: randomServer(d, c), For: c.timeouts(d, 3), Arg: uint64(c.timeouts(d, 4))})
+	atRandomTimes(rng, c, c.timeouts(rng, 10), func(at int64) {
+		node := randomServer(rng, c)
+		c.add(Action{At: at, Kind: Lag, Node: node, For: c.timeouts(rng, 3), Arg: uint64(c.timeouts(rng, 4))})
 	})
 }
 
-func drawDisks(d dice, c *Case) {
-	if c.Rates.SyncMax == 0 || d.oneIn(2) {
+func drawDisks(rng random, c *Case) {
+	if c.Rates.SyncMax == 0 || rng.oneIn(2) {
 		return
 	}
-	atRandomTimes(d, c, d.between(100, 300)*Tick, func(at int64) {
-		node := randomServer(d, c)
-		length := d.between(1, 100*Tick)
-		c.add(Action{At: at, Kind: SlowDisk, Node: node, For: length, Arg: uint64(d.choose(5, 20, 100))})
+	atRandomTimes(rng, c, rng.between(100, 300)*Tick, func(at int64) {
+		node := randomServer(rng, c)
+		length := rng.between(1, 100*Tick)
+		c.add(Action{At: at, Kind: SlowDisk, Node: node, For: length, Arg: uint64(rng.choose(5, 20, 100))})
 	})
 }
 
-func drawTransfers(d dice, c *Case) {
-	if d.oneIn(2) {
+func drawTransfers(rng random, c *Case) {
+	if rng.oneIn(2) {
 		return
 	}
-	atRandomTimes(d, c, d.between(30, 200)*Tick, func(at int64) {
-		c.add(Action{At: at, Kind: Transfer, Peer: uint64(d.between(1, int64(c.Nodes)))})
+	atRandomTimes(rng, c, rng.between(30, 200)*Tick, func(at int64) {
+		c.add(Action{At: at, Kind: Transfer, Peer: uint64(rng.between(1, int64(c.Nodes)))})
 	})
 }
 

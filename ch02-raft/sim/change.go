@@ -27,7 +27,7 @@ type MembershipEngine interface {
 func DrawFor(engine Engine, nodes int, seed uint64) Case {
 	c := Draw(engine.Name(), nodes, seed)
 	if r, ok := engine.(MembershipEngine); ok && r.ChangesMembers() {
-		drawChanges(dice{rand.New(rand.NewPCG(seed, 1<<32|uint64(nodes)))}, &c)
+		drawChanges(random{rand.New(rand.NewPCG(seed, 1<<32|uint64(nodes)))}, &c)
 	}
 	if h, ok := engine.(ApplicationEngine); ok {
 		c.Actions = slices.DeleteFunc(c.Actions, func(a Action) bool {
@@ -40,15 +40,15 @@ func DrawFor(engine Engine, nodes int, seed uint64) Case {
 	return c
 }
 
-func drawChanges(d dice, c *Case) {
-	if d.oneIn(4) {
+func drawChanges(rng random, c *Case) {
+	if rng.oneIn(4) {
 		return
 	}
-	c.Spares = int(d.between(0, max(0, int64(c.Nodes-2)/2)))
-	atRandomTimes(d, c, Tick+c.timeouts(d, 10), func(at int64) {
-		a := Action{At: at, Kind: Change, Arg: d.Uint64() >> 16}
-		if d.oneIn(4) {
-			a.Node = uint64(d.between(1, int64(c.Nodes)))
+	c.Spares = int(rng.between(0, max(0, int64(c.Nodes-2)/2)))
+	atRandomTimes(rng, c, Tick+c.timeouts(rng, 10), func(at int64) {
+		a := Action{At: at, Kind: Change, Arg: rng.Uint64() >> 16}
+		if rng.oneIn(4) {
+			a.Node = uint64(rng.between(1, int64(c.Nodes)))
 		}
 		c.add(a)
 	})

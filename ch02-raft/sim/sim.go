@@ -43,7 +43,7 @@ type clock struct {
 
 // diskFaults holds the faults that currently affect one server's disk.
 type diskFaults struct {
-	dice   stream
+	rand   stream
 	factor uint64 // multiplies the duration of each write
 
 	// If crashNext is set, the server crashes during its next write. crashKeep determines how much of
@@ -114,15 +114,15 @@ func New(engine Engine, plan Case, options ...Option) (*Sim, error) {
 	s.links = make([]link, plan.Nodes*plan.Nodes)
 	for from := range uint64(plan.Nodes) {
 		for to := range uint64(plan.Nodes) {
-			s.link(from+1, to+1).dice = newStream(plan.Seed, 1000+64*from+to)
+			s.link(from+1, to+1).rand = newStream(plan.Seed, 1000+64*from+to)
 		}
 	}
 	for i := range plan.Nodes {
-		dice := newStream(plan.Seed, uint64(i))
+		rand := newStream(plan.Seed, uint64(i))
 		drift := int64(r.DriftPercent) * 10
-		period := int64(Tick) * 1000 / (1000 + dice.between(-drift, drift))
-		s.clocks = append(s.clocks, clock{next: dice.between(1, period), period: period})
-		s.disks = append(s.disks, diskFaults{dice: newStream(plan.Seed, 500+uint64(i)), factor: 1})
+		period := int64(Tick) * 1000 / (1000 + rand.between(-drift, drift))
+		s.clocks = append(s.clocks, clock{next: rand.between(1, period), period: period})
+		s.disks = append(s.disks, diskFaults{rand: newStream(plan.Seed, 500+uint64(i)), factor: 1})
 	}
 
 	s.guard(func() {

@@ -10,7 +10,7 @@ import (
 
 // A link is the connection from one server to another, in one direction.
 type link struct {
-	dice   stream
+	rand   stream
 	cut    bool
 	extra  int64 // additional delay of messages
 	lastAt int64 // arrival time of the latest message, used with Rates.Ordered
@@ -34,19 +34,19 @@ func (s *Sim) post(m Message) {
 		s.drop(m, sent, "cut")
 		return
 	}
-	if l.dice.happens(r.Loss) {
+	if l.rand.happens(r.Loss) {
 		s.drop(m, sent, "loss")
 		return
 	}
 
 	copies := 1
-	if l.dice.happens(r.Repeat) {
+	if l.rand.happens(r.Repeat) {
 		copies = 2
 	}
 	for range copies {
-		delay := l.dice.between(r.DelayMin, r.DelayMax)
-		if l.dice.happens(r.Late) {
-			delay = l.dice.between(r.DelayMin, r.LateMax)
+		delay := l.rand.between(r.DelayMin, r.DelayMax)
+		if l.rand.happens(r.Late) {
+			delay = l.rand.between(r.DelayMin, r.LateMax)
 		}
 		at := s.now + delay + l.extra
 		if r.Ordered {
@@ -81,7 +81,7 @@ func (s *Sim) write(m *member) {
 		return
 	}
 
-	took := faults.dice.between(s.plan.Rates.SyncMin, s.plan.Rates.SyncMax) * int64(faults.factor)
+	took := faults.rand.between(s.plan.Rates.SyncMin, s.plan.Rates.SyncMax) * int64(faults.factor)
 	if took == 0 {
 		s.finishWrite(m)
 		return
@@ -93,9 +93,9 @@ func (s *Sim) write(m *member) {
 func (s *Sim) apply(m *member) {
 	took := int64(0)
 	if rd := &m.applying[0]; len(rd.Committed) > 0 || rd.Snapshot != nil {
-		took = s.disks[m.id-1].dice.between(0, s.plan.Rates.ApplyMax)
+		took = s.disks[m.id-1].rand.between(0, s.plan.Rates.ApplyMax)
 		if rd.Snapshot != nil {
-			took += s.disks[m.id-1].dice.between(0, s.plan.Rates.InstallMax)
+			took += s.disks[m.id-1].rand.between(0, s.plan.Rates.InstallMax)
 		}
 	}
 	if took == 0 {

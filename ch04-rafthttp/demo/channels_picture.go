@@ -167,8 +167,8 @@ func (m *stubMember) endpoint(other ids.ID) endpoint {
 	return e
 }
 
-// departs starts tracking a message that is about to be sent.
-func (w *world) departs(m pb.Message) *flight {
+// trackMessage starts tracking a message that is about to be sent.
+func (w *world) trackMessage(m pb.Message) *flight {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	f := &flight{Message: m}

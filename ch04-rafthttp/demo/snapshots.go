@@ -69,7 +69,7 @@ func playSnapshot(w *world) {
 // bytes can really be read from database.
 func (m *stubMember) sendSnapshot(to ids.ID, index uint64, database io.Reader, size int64) *rafthttp.SnapshotMessage {
 	s := rafthttp.NewSnapshotMessage(addressed(m.ID, to, snapshotAt(index)), io.NopCloser(database), size)
-	f := m.w.departs(s.Message)
+	f := m.w.trackMessage(s.Message)
 	m.SendSnapshot(s)
 	f.channel, f.database = m.channel, s
 	m.showSent(to, fmt.Sprintf("%s + %d bytes", describe(s.Message), size), m.channel)

@@ -97,7 +97,7 @@ func (m *stubMember) showSent(to ids.ID, what, channel string) {
 // the pipeline) that carried it.
 func (m *stubMember) sendQuietly(to ids.ID, msg pb.Message) (channel string) {
 	m.channel = noChannel
-	f := m.w.departs(addressed(m.ID, to, msg))
+	f := m.w.trackMessage(addressed(m.ID, to, msg))
 	reportsBefore := m.reports.Load()
 
 	m.Send([]pb.Message{f.Message})

@@ -24,7 +24,7 @@ type budgetReader struct {
 
 var (
 	errTooLong     = errors.New("rafthttp: the message is longer than allowed")
-	errBusyReading = errors.New("rafthttp: too many bytes of messages are being read already")
+	errBusyReading = errors.New("rafthttp: too much message data is already being read")
 )
 
 const bodyChunk = 64 << 10

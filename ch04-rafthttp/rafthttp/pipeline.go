@@ -125,7 +125,7 @@ func (p *pipeline) send(m *pb.Message) {
 func (p *pipeline) post(body []byte) error {
 	u, ok := p.picker.pick()
 	if !ok {
-		return fmt.Errorf("rafthttp: no URL of peer %s is known", p.peerID)
+		return fmt.Errorf("rafthttp: peer %s has no known URL", p.peerID)
 	}
 
 	ctx, cancel := context.WithTimeout(p.ctx, postTimeout)

@@ -136,7 +136,7 @@ func (p *probe) run(ctx context.Context) {
 func (p *probe) once(ctx context.Context) (s ProbeStatus, err error) {
 	u, ok := p.picker.pick()
 	if !ok {
-		return s, fmt.Errorf("rafthttp: no URL of peer %s is known", p.id)
+		return s, fmt.Errorf("rafthttp: peer %s has no known URL", p.id)
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)

@@ -155,7 +155,7 @@ func (s *snapshotSender) send(m *SnapshotMessage) {
 func (s *snapshotSender) post(m *SnapshotMessage) (sent int64, err error) {
 	u, ok := s.picker.pick()
 	if !ok {
-		return 0, fmt.Errorf("rafthttp: no URL of peer %s is known", s.to)
+		return 0, fmt.Errorf("rafthttp: peer %s has no known URL", s.to)
 	}
 
 	var head bytes.Buffer

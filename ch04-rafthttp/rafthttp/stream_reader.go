@@ -152,7 +152,7 @@ func (cr *streamReader) once() bool {
 func (cr *streamReader) dial(ctx context.Context) (io.ReadCloser, error) {
 	u, ok := cr.picker.pick()
 	if !ok {
-		return nil, fmt.Errorf("rafthttp: no URL of peer %s is known", cr.peerID)
+		return nil, fmt.Errorf("rafthttp: peer %s has no known URL", cr.peerID)
 	}
 
 	req, err := cr.tr.newRequest(ctx, http.MethodGet, u, cr.typ.endpoint()+"/"+cr.tr.ID.String(), nil)

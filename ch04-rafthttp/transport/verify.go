@@ -91,7 +91,7 @@ func checkAddress(ctx context.Context, dns resolver, cert *x509.Certificate, rem
 	if cert.VerifyHostname(ip) == nil || len(cert.DNSNames) > 0 && resolves(ctx, dns, cert.DNSNames, ip) {
 		return nil
 	}
-	return fmt.Errorf("%w: the client is at %s, the certificate is for %v %v",
+	return fmt.Errorf("%w: the client is at %s, but the certificate is for %v %v",
 		ErrWrongAddress, ip, cert.IPAddresses, cert.DNSNames)
 }
 

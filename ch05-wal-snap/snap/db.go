@@ -278,9 +278,9 @@ func (s *Snapshotter) RecoverDB(
 	}
 	d, err := s.HoldDB(want)
 	if err != nil {
-		return false, fmt.Errorf("%s holds what was written up to index %d, "+
-			"and this member starts from the snapshot at %d; "+
-			"restore it from a backup, or remove it from the cluster and add it again empty: %w",
+		return false, fmt.Errorf("%s only has the writes up to index %d, "+
+			"but this member starts from the snapshot at %d; "+
+			"restore it from a backup, or remove it from the cluster and add it again with an empty data directory: %w",
 			filepath.Join(s.dir, name), consistentIndex, want, err)
 	}
 	if err := d.Install(name); err != nil {

@@ -72,13 +72,13 @@ func (w *WAL) chooseStaging() (staging, error) {
 		return staging{segment: filepath.Join(w.dir+".tmp", name), from: w.dir + ".tmp", to: w.dir}, nil
 	}
 	if err != nil {
-		return staging{}, fmt.Errorf("something is in the way: %w", err)
+		return staging{}, fmt.Errorf("the directory cannot be used: %w", err)
 	}
 
 	for _, e := range entries {
 		// Tolerate the leftovers of an earlier Create, and a mounted file system's lost+found.
 		if !strings.HasPrefix(e.Name(), name) && e.Name() != "lost+found" {
-			return staging{}, fmt.Errorf("something is in the way: the directory holds %q; empty it or choose another", e.Name())
+			return staging{}, fmt.Errorf("the directory already contains %q; empty it or choose another", e.Name())
 		}
 	}
 	segment := filepath.Join(w.dir, name+".tmp")

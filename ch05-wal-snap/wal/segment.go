@@ -65,7 +65,7 @@ func readWalNames(lg *slog.Logger, fsys fileutil.FS, dir string) ([]segmentName,
 		}
 		n, err := parseWalName(e.Name())
 		if err != nil {
-			lg.Warn("ignored a file with a strange name in the log directory", "path", filepath.Join(dir, e.Name()))
+			lg.Warn("ignored a file with an unexpected name in the log directory", "path", filepath.Join(dir, e.Name()))
 			continue
 		}
 		names = append(names, n)

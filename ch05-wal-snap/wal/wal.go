@@ -88,7 +88,7 @@ func (w *WAL) writable() error {
 // of [WAL]). It returns the first failure, or nil if there has been none.
 func (w *WAL) fail(err error) error {
 	if err != nil && w.failed == nil {
-		w.failed = fmt.Errorf("wal: %s can no longer be trusted to keep what is written, restart this member: %w",
+		w.failed = fmt.Errorf("wal: %s can no longer be trusted to keep what is written; restart this member: %w",
 			w.path(w.tail().name), err)
 	}
 	return w.failed

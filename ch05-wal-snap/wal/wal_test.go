@@ -75,7 +75,7 @@ func TestCreateRefusesToOverwrite(t *testing.T) {
 		thesis := filepath.Join(dir, "thesis.txt")
 		require.NoError(t, os.WriteFile(thesis, nil, 0o600))
 		_, err := Create(quiet, dir, member)
-		require.ErrorContains(t, err, "in the way")
+		require.ErrorContains(t, err, "already contains")
 		require.FileExists(t, thesis)
 	})
 	t.Run("but not a directory that is empty, or just made", func(t *testing.T) {

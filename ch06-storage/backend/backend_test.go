@@ -389,7 +389,7 @@ func TestOpenRefusesBadFilesAndOptions(t *testing.T) {
 	empty := filepath.Join(dir, "empty")
 	require.NoError(t, os.WriteFile(empty, nil, 0o600))
 	_, err = OpenFile(empty, 0)
-	require.ErrorContains(t, err, "the file is empty, nothing was ever stored in it")
+	require.ErrorContains(t, err, "the file is empty, so nothing was ever stored in it")
 	_, err = Open(Config{Path: filepath.Join(dir, "absent", "db")})
 	require.ErrorIs(t, err, os.ErrNotExist)
 

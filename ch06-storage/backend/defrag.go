@@ -17,7 +17,7 @@ var (
 		"or stop the member and use 'etcdctl defrag --data-dir', which needs no reserve for the log")
 
 	// ErrDefragStopped is returned by a defragmentation after StopDefrag has been called.
-	ErrDefragStopped = errors.New("backend: cannot defragment, the database was closed, or replaced by a snapshot")
+	ErrDefragStopped = errors.New("backend: cannot defragment, because the database was closed or replaced by a snapshot")
 )
 
 // maxBacklogChunks limits the backlog of writes that a defragmentation has yet to apply to its copy

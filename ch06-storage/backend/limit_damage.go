@@ -63,7 +63,7 @@ func damaged(offset uint64, err error) error {
 // newest one that is valid.
 func newestMeta(file io.ReaderAt, size int64) (meta, error) {
 	if size == 0 {
-		return meta{}, errors.New("the file is empty, nothing was ever stored in it")
+		return meta{}, errors.New("the file is empty, so nothing was ever stored in it")
 	}
 
 	first, err := metaAt(file, 0)
@@ -102,7 +102,7 @@ func newestMeta(file io.ReaderAt, size int64) (meta, error) {
 func metaAt(file io.ReaderAt, offset int64) (meta, error) {
 	b := make([]byte, pageHeaderSize+metaSize)
 	if _, err := file.ReadAt(b, offset); err != nil {
-		return meta{}, fmt.Errorf("cannot read the meta at offset %d: %w", offset, err)
+		return meta{}, fmt.Errorf("cannot read the meta page at offset %d: %w", offset, err)
 	}
 	return parseMeta(b[pageHeaderSize:])
 }

@@ -341,8 +341,8 @@ func TestLaterVersionsAreRefused(t *testing.T) {
 	for _, c := range []struct{ bucket, key, value, want string }{
 		{"meta", "term", "\x00\x00\x00\x00\x00\x00\x00\x02", ""},
 		{"meta", "confState", `{"voters":[1],"auto_leave":false}`, ""},
-		{"meta", "storageVersion", "3.6.0", "meta/storageVersion is kept since 3.6"},
-		{"cluster", "downgrade", `{"target-version":"","enabled":false}`, "cluster/downgrade is kept since 3.5"},
+		{"meta", "storageVersion", "3.6.0", "meta/storageVersion has been maintained since etcd 3.6"},
+		{"cluster", "downgrade", `{"target-version":"","enabled":false}`, "cluster/downgrade has been maintained since etcd 3.5"},
 		{"cluster", "clusterVersion", "3.6.0", "agreed on version 3.6.0"},
 		{"cluster", "clusterVersion", "3.5.0", ""},
 		{"cluster", "clusterVersion", "4.0.0", "agreed on version 4.0.0"},

@@ -47,7 +47,7 @@ func checkVersion(tx *bolt.Tx) error {
 	const wayOut = "open it with that version, or start a new cluster from it with 'etcdctl snapshot restore'"
 	for _, mark := range laterVersionKeys {
 		if bucket := tx.Bucket(mark.bucket.Name()); bucket != nil && bucket.Get([]byte(mark.key)) != nil {
-			return fmt.Errorf("%w: %s/%s is kept since %s, and would be wrong after a change by %s; %s",
+			return fmt.Errorf("%w: %s/%s has been maintained since etcd %s, and would become incorrect if %s changed the data; %s",
 				ErrLaterVersion, mark.bucket, mark.key, mark.since, version.Cluster, wayOut)
 		}
 	}

@@ -79,7 +79,7 @@ type meta struct {
 // parseMeta parses and validates a meta page. The page header must already have been removed from b.
 func parseMeta(b []byte) (meta, error) {
 	if len(b) < metaSize {
-		return meta{}, fmt.Errorf("%d bytes are too few for a meta", len(b))
+		return meta{}, fmt.Errorf("%d bytes are too few for a meta page", len(b))
 	}
 	if magic := number.Uint32(b); magic != boltMagic {
 		return meta{}, fmt.Errorf("magic number %08x, want %08x", magic, uint32(boltMagic))

@@ -49,7 +49,7 @@ func (s *snapshot) Size() int64 { return s.tx.Size() }
 func (s *snapshot) WriteTo(w io.Writer) (int64, error) {
 	n, err := s.tx.WriteTo(w)
 	if err != nil {
-		return n, fmt.Errorf("backend: snapshot broke off after %d of %d bytes: %w", n, s.Size(), err)
+		return n, fmt.Errorf("backend: snapshot was interrupted after %d of %d bytes: %w", n, s.Size(), err)
 	}
 	snapshotSeconds.Observe(time.Since(s.begun).Seconds())
 	return n, nil

@@ -21,7 +21,7 @@ func (s *Store) requireBuckets() error {
 		there, missing = missing, there
 	}
 	if tx.UnsafeHasBucket(there) && !tx.UnsafeHasBucket(missing) {
-		return fmt.Errorf("%w: it has a bucket %s and no bucket %s; restore it from a snapshot or from another member",
+		return fmt.Errorf("%w: it has the bucket %s but not the bucket %s; restore it from a snapshot or from another member",
 			backend.ErrDamaged, there, missing)
 	}
 
@@ -94,7 +94,7 @@ type restorer struct {
 // add validates the next record from the "key" bucket, and adds it to the restorer's current batch.
 func (r *restorer) add(k, v []byte) error {
 	if r.last != nil && bytes.HasPrefix(k, r.last) {
-		return fmt.Errorf("%w: revision %x is a put and a deletion", backend.ErrDamaged, r.last)
+		return fmt.Errorf("%w: revision %x is both a put and a deletion", backend.ErrDamaged, r.last)
 	}
 	r.last = k
 	record, err := readRecord(k, v)

@@ -261,12 +261,12 @@ func TestDamagedFileIsRefused(t *testing.T) {
 				return err
 			}
 			return at(Revision{Main: 9, Tombstone: true}, []byte("\x0a\x01k"))(tx)
-		}, "is a put and a deletion"},
+		}, "is both a put and a deletion"},
 		"an invalid compact revision": {func(tx *bolt.Tx) error {
 			return tx.Bucket([]byte("meta")).Put(backend.MetaFinishedCompactRev, []byte("9"))
 		}, "meta/finishedCompactRev"},
-		"no bucket key":  {func(tx *bolt.Tx) error { return tx.DeleteBucket([]byte("key")) }, "a bucket meta and no bucket key"},
-		"no bucket meta": {func(tx *bolt.Tx) error { return tx.DeleteBucket([]byte("meta")) }, "a bucket key and no bucket meta"},
+		"no bucket key":  {func(tx *bolt.Tx) error { return tx.DeleteBucket([]byte("key")) }, "not the bucket key"},
+		"no bucket meta": {func(tx *bolt.Tx) error { return tx.DeleteBucket([]byte("meta")) }, "not the bucket meta"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			m := newMember(t)

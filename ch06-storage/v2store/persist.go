@@ -116,7 +116,7 @@ func (s *store) check(readonly map[string]bool) error {
 		return errors.New("Root, WatcherHub, EventHistory or Stats is missing")
 	}
 	if s.CurrentVersion != CurrentVersion {
-		return fmt.Errorf("it has version %d, this program reads version %d", s.CurrentVersion, CurrentVersion)
+		return fmt.Errorf("it has version %d, but this program reads version %d", s.CurrentVersion, CurrentVersion)
 	}
 	if q := &s.WatcherHub.EventHistory.Queue; !q.valid() {
 		return fmt.Errorf("its event queue is inconsistent: size %d, front %d, back %d, capacity %d, %d slots",

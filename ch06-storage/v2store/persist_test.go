@@ -145,7 +145,7 @@ func TestUTF8TextSurvivesRecovery(t *testing.T) {
 	require.Equal(t, before, after)
 }
 
-// TestCheckSavableRejectsUnrecoverableInput shows why CheckSavable is needed. Without it, a recovered store could differ
+// This test shows why CheckSavable is needed. Without it, a recovered store could differ
 // from the original.
 func TestCheckSavableRejectsUnrecoverableInput(t *testing.T) {
 	s := New("/1")

@@ -65,6 +65,8 @@ func TestUnknownFieldsAreNotProposed(t *testing.T) {
 	list := &pb.AlarmRequest{Action: pb.AlarmRequest_GET}
 	addUnknownFields(list.ProtoReflect(), 0)
 	o := m.write(m.as(""), &pb.InternalRaftRequest{Alarm: list})
-	require.NotContains(t, string(m.log.entries[0].Data), unknownText)
 	require.NoError(t, o.err, "the request must be served, because it may come from a newer client")
+	require.Len(t, o.proposed, 1)
+	lastEntry := m.log.entries[len(m.log.entries)-1]
+	require.NotContains(t, string(lastEntry.Data), unknownText)
 }

@@ -152,7 +152,7 @@ func (a *applierV2store) putAttributes(r *pb.Request) Result {
 	}
 	if err != nil {
 		err = fmt.Errorf("%w: PUT %q: %w", ErrNoAttributes, r.Path, err)
-		a.lg.Warn("refused a v2 request that stops a member of etcd 3.4", "error", err)
+		a.lg.Warn("refused a v2 request that would crash an etcd 3.4 member", "error", err)
 		return Result{Err: err}
 	}
 	return Result{}

@@ -24,7 +24,7 @@ func lastFrame(t *testing.T, play func(lang.Story) error, state any) string {
 }
 
 func TestTheWaterfallHasThePrintedHops(t *testing.T) {
-	var w trail.Way
+	var w trail.Waterfall
 	printed := lastFrame(t, traceOf("put").Play, &w)
 	var rows []string
 	for _, h := range w.Hops {

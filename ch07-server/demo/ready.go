@@ -90,7 +90,7 @@ var errBroken = errors.New("the disk is broken")
 // drawPaused draws the path of one put in the "ready" demo. If the response arrived before the entry
 // was saved (early is true), the drawing leaves out the steps that save the entry.
 func drawPaused(story lang.Story, value string, hops []hop.Hop, err error, early bool) {
-	w := trail.WayOf("put k "+value, hops)
+	w := trail.WaterfallOf("put k "+value, hops)
 	switch {
 	case early:
 		w.Hops = slices.DeleteFunc(w.Hops, func(h trail.Box) bool {

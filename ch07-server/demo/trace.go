@@ -82,7 +82,7 @@ func trace(story lang.Story, m *member, kind string) error {
 	hops = trail.Follow(hops, call)
 	trail.Print(story, hops)
 	if kind == "put" || kind == "get" { // the other kinds do not form a single chain of steps
-		trail.WayOf(kind+" hello", hops).DrawHops(story, "")
+		trail.WaterfallOf(kind+" hello", hops).DrawHops(story, "")
 	}
 	return nil
 }

@@ -390,7 +390,7 @@ func (b *bootstrapped) checkIdentity(cfg *ServerConfig, id, cid ids.ID) error {
 	if id == b.id && cid == b.cid {
 		return nil
 	}
-	return fmt.Errorf("data directory %s was begun for member %s of cluster %s, "+
+	return fmt.Errorf("data directory %s was created for member %s of cluster %s, "+
 		"but the configuration describes member %s of cluster %s: "+
 		"use the old configuration, or remove the directory, which holds no data yet",
 		cfg.DataDir, b.id, b.cid, id, cid)

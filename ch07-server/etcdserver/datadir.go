@@ -134,7 +134,8 @@ func adviseOnLog(cfg *ServerConfig, err error) error {
 	if !errors.Is(err, wal.ErrLostEntries) && !errors.As(err, new(*wal.DamageError)) {
 		return err
 	}
-	return fmt.Errorf("%w. If the other members have a majority, remove this one from the cluster and add it again empty. "+
+	return fmt.Errorf("%w. If the other members have a majority, remove this one from the cluster "+
+		"and add it again with an empty data directory. "+
 		"If not, or if it is the only member, its database holds everything but the last writes and the v2 keys: run "+
 		"'etcdctl snapshot restore %s --skip-hash-check --data-dir NEW' with this member's --name and --initial-* flags. "+
 		"An older backup loses more",

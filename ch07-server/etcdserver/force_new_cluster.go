@@ -39,7 +39,7 @@ func (b *bootstrapped) forceNewCluster(cfg *ServerConfig, l *durable.Found) erro
 	}
 
 	if dropped := len(l.Entries) - kept; dropped > 0 {
-		cfg.logger().Warn("dropping the removal of this member, which is not known to be committed, and what follows it",
+		cfg.logger().Warn("dropping the removal of this member, which is not known to be committed, and all entries after it",
 			"entries", dropped)
 	}
 	l.Entries = l.Entries[:kept:kept]
@@ -58,7 +58,7 @@ func (b *bootstrapped) forceNewCluster(cfg *ServerConfig, l *durable.Found) erro
 	if err := b.log.Save(l.HardState, l.Entries[kept:]); err != nil {
 		return fmt.Errorf("--force-new-cluster: cannot write the log: %w", err)
 	}
-	cfg.logger().Warn("this member is a cluster of its own now",
+	cfg.logger().Warn("this member is now the only member of its cluster",
 		"local-member-id", b.id.String(), "commit-index", l.HardState.Commit)
 	return nil
 }

@@ -75,7 +75,7 @@ func askPeer(ctx context.Context, cfg *ServerConfig, timeout time.Duration, peer
 		return nil, fmt.Errorf("%s lists a member that is null", peerURL)
 	}
 	if len(c.members) == 0 {
-		return nil, fmt.Errorf("%s knows of no member of its cluster: is it still starting?", peerURL)
+		return nil, fmt.Errorf("%s reports no members, so it may still be starting", peerURL)
 	}
 	return c, nil
 }
@@ -180,7 +180,7 @@ func matchMembers(cfg *ServerConfig, running *peerCluster) (self *membership.Mem
 	planned := cfg.InitialPeerURLsMap
 	if len(planned) != len(running.members) {
 		return nil, fmt.Errorf("member count is unequal: --initial-cluster names %d members, the cluster has %d (%s); "+
-			"add this member to the cluster first, and give it the list that adding it printed",
+			"add this member to the cluster first, and use the list that 'etcdctl member add' printed",
 			len(planned), len(running.members), describe(running.members))
 	}
 

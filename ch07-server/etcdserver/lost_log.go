@@ -85,12 +85,13 @@ func lostLogError(cfg *ServerConfig, id, cluster ids.ID) error {
 	if cfg.DedicatedWALDir != "" {
 		remains += " and " + cfg.DedicatedWALDir
 	}
-	return fmt.Errorf("member %s has already been bootstrapped: cluster %s knows that it has run, but data directory %s has no data of it. "+
-		"If its data is elsewhere, give that --data-dir. "+
+	return fmt.Errorf("member %s has already been bootstrapped: cluster %s knows that it has run before, "+
+		"but data directory %s has none of its data. "+
+		"If its data is elsewhere, set --data-dir to that directory. "+
 		"If it is lost, run 'etcdctl member remove %s' and 'etcdctl member add %s --peer-urls=%s' against another member, "+
 		"delete %s, and start with --initial-cluster-state=existing. "+
-		"If no majority is left to do that, start a member that has its data with --force-new-cluster. "+
-		"With --unsafe-rejoin-empty this member takes part as it is, and acknowledged writes may be lost",
+		"If the cluster has no majority left, restart a member that still has its data with --force-new-cluster. "+
+		"With --unsafe-rejoin-empty, this member rejoins without its data, and acknowledged writes may be lost",
 		id, cluster, cfg.DataDir, id, cfg.Name, strings.Join(cfg.InitialPeerURLsMap[cfg.Name], ","), remains)
 }
 
@@ -362,7 +363,7 @@ func (l *lostLogCheck) checkOrigins(sender ids.ID, heard map[string]*peerCluster
 			continue
 		}
 
-		err := fmt.Errorf("this member began with %s, and the member at %s with %s, so their keys would differ: "+
+		err := fmt.Errorf("this member was initialized from %s, but the member at %s from %s, so their keys would differ: "+
 			"run 'etcdctl snapshot restore' with the same file for every member, each into a new data directory",
 			l.origin, url, c.origin)
 		hasRun := slices.ContainsFunc(c.members, func(m *membership.Member) bool { return len(m.ClientURLs) > 0 })
@@ -395,7 +396,7 @@ func (r *raftNode) checkPosted(ctx context.Context, m raftpb.Message) error {
 	switch m.Type {
 	case raftpb.MsgHeartbeat:
 		if last, err := r.raftStorage.LastIndex(); err == nil && m.Commit > last {
-			return fmt.Errorf("a posted heartbeat in the name of %s says that entry %d is committed; the log of this member ends at %d",
+			return fmt.Errorf("a heartbeat that claims to be from %s says that entry %d is committed; the log of this member ends at %d",
 				ids.ID(m.From), m.Commit, last)
 		}
 	case raftpb.MsgApp:
@@ -418,7 +419,7 @@ func (r *raftNode) checkCommitted(m raftpb.Message, index, term uint64) error {
 		return nil
 	}
 	if known, err := r.raftStorage.Term(index); err == nil && known != term {
-		return fmt.Errorf("a posted message in the name of %s has entry %d of term %d; this member has committed it with term %d",
+		return fmt.Errorf("a message that claims to be from %s has entry %d of term %d; this member has committed it with term %d",
 			ids.ID(m.From), index, term, known)
 	}
 	return nil

@@ -106,7 +106,7 @@ func TestAWipedMemberCanBeForcedToTakePart(t *testing.T) {
 			require.NoError(t, os.RemoveAll(emptied.DataDir))
 			emptied.NewCluster = isNew
 			_, err := NewServer(emptied)
-			require.ErrorContains(t, err, "If its data is elsewhere, give that --data-dir.")
+			require.ErrorContains(t, err, "If its data is elsewhere, set --data-dir to that directory.")
 
 			emptied.UnsafeRejoinEmpty = true
 			s := c.start(emptied)

@@ -266,7 +266,7 @@ func (r *raftNode) Process(ctx context.Context, m raftpb.Message) error {
 	case raftpb.MsgApp:
 		hop.AtEntries(r.cfg.Hop, hop.Received, m.Entries, m.From)
 	case raftpb.MsgHeartbeat:
-		r.cfg.Hop.At(hop.Questioned, hop.IDs{Term: m.Term, Round: questionOf(m.Context)})
+		r.cfg.Hop.At(hop.Questioned, hop.IDs{Term: m.Term, Round: requestIDOf(m.Context)})
 	}
 	return r.Step(ctx, m)
 }

@@ -272,7 +272,7 @@ func (r *raftNode) report(rd raft.Ready, h raftReadyHandler) {
 	}
 	if n := len(rd.ReadStates); n > 0 {
 		response := rd.ReadStates[n-1]
-		r.cfg.Hop.At(hop.Confirmed, hop.IDs{Request: questionOf(response.RequestCtx)})
+		r.cfg.Hop.At(hop.Confirmed, hop.IDs{Request: requestIDOf(response.RequestCtx)})
 		r.offerReadState(response)
 	}
 }

@@ -34,7 +34,7 @@ type readers struct {
 	wanted chan struct{} // holds a token when a read is waiting for the next round
 	next   atomic.Pointer[readRound]
 
-	question uint64 // ID of the latest ReadIndex request; used only by linearizableReadLoop
+	requestID uint64 // ID of the latest ReadIndex request; used only by linearizableReadLoop
 }
 
 // A readRound delivers the outcome of one ReadIndex round to all the reads that share it.
@@ -42,8 +42,8 @@ type readRound struct {
 	done chan struct{}
 
 	// These fields may be read once the done channel is closed.
-	err      error
-	question uint64 // ID of the round's last ReadIndex request, for tracing
+	err       error
+	requestID uint64 // ID of the round's last ReadIndex request, for tracing
 }
 
 func newReadRound() *readRound { return &readRound{done: make(chan struct{})} }
@@ -73,7 +73,7 @@ func (r *readers) wait(ctx context.Context) error {
 
 	select {
 	case <-round.done:
-		r.raft.cfg.Hop.AtCall(ctx, hop.Woken, round.question)
+		r.raft.cfg.Hop.AtCall(ctx, hop.Woken, round.requestID)
 		return round.err
 	case <-ctx.Done():
 		return ctx.Err()
@@ -99,8 +99,8 @@ func (r *readers) linearizableReadLoop() {
 			err = r.applied.wait(r.callers.running, index)
 		}
 
-		round.question = r.question
-		r.raft.cfg.Hop.At(hop.CaughtUp, hop.IDs{Request: r.question})
+		round.requestID = r.requestID
+		r.raft.cfg.Hop.At(hop.CaughtUp, hop.IDs{Request: r.requestID})
 		round.finish(err)
 	}
 }
@@ -119,7 +119,7 @@ func (r *readers) confirmedIndex(leaderChanged <-chan struct{}) (uint64, error) 
 	for {
 		id := r.callers.ids.Next()
 		attempts = append(attempts, id)
-		r.question = id
+		r.requestID = id
 		r.raft.cfg.Hop.At(hop.Asked, hop.IDs{Request: id})
 		err := r.raft.ReadIndex(deadline, binary.BigEndian.AppendUint64(nil, id))
 		switch {
@@ -141,8 +141,8 @@ func (r *readers) confirmedIndex(leaderChanged <-chan struct{}) (uint64, error) 
 	}
 }
 
-// questionOf decodes the request ID from a ReadIndex context. It returns 0 if there is none.
-func questionOf(context []byte) uint64 {
+// requestIDOf decodes the request ID from a ReadIndex context. It returns 0 if there is none.
+func requestIDOf(context []byte) uint64 {
 	if len(context) != 8 {
 		return 0
 	}
@@ -156,7 +156,7 @@ func (r *readers) awaitAnswer(attempts []uint64, retry <-chan time.Time, leaderC
 	for {
 		select {
 		case rs := <-r.raft.readStateC:
-			if slices.Contains(attempts, questionOf(rs.RequestCtx)) {
+			if slices.Contains(attempts, requestIDOf(rs.RequestCtx)) {
 				return rs.Index, true, nil
 			}
 		case <-retry:

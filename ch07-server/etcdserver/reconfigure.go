@@ -93,7 +93,7 @@ func (s *EtcdServer) mayAddMember(m *membership.Member) error {
 func (s *EtcdServer) mayRemoveMember(id ids.ID) error {
 	m := s.Cluster().Member(id)
 	if s.Cluster().IsSoleVoter(id) {
-		s.lg.Warn("refused to remove the last member with a vote: no member could lead the cluster")
+		s.lg.Warn("refused to remove the last voting member, because no member could then lead the cluster")
 		return ErrNotEnoughStartedMembers
 	}
 

@@ -85,7 +85,7 @@ func (s *snapshots) save(state statemachine.Snapshot) error {
 
 	data, err := state.Encode()
 	if errors.Is(err, v2store.ErrTooDeep) {
-		s.lg.Error("no snapshot is made, so the log grows", "error", err)
+		s.lg.Error("failed to take a snapshot, so the log keeps growing", "error", err)
 		return nil // nothing is lost, because the log still has every entry
 	}
 	if err != nil {
@@ -112,7 +112,7 @@ func (s *snapshots) save(state statemachine.Snapshot) error {
 // would try to read those entries.
 func (s *snapshots) cutLog(snapi uint64) error {
 	if s.sending.Load() != 0 { // invariant 2
-		s.lg.Info("the log in memory is not cut while a snapshot is being sent")
+		s.lg.Info("skipped compacting the log in memory, because a snapshot is being sent")
 		return nil
 	}
 

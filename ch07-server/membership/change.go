@@ -152,7 +152,7 @@ func reportClusterVersion(v version.Version, onSet func(version.Version)) error 
 func CheckVersion(v version.Version) error {
 	own := version.MustParse(version.Compatible)
 	if own.Major < v.Major || (own.Major == v.Major && own.Minor < v.Minor) {
-		return fmt.Errorf("%w: the cluster is at %s, this server speaks %s; start a server of version %s or newer",
+		return fmt.Errorf("%w: the cluster is at version %s, but this server implements %s; start a server of version %s or newer",
 			ErrClusterVersionTooHigh, v, own, v.MajorMinor())
 	}
 	return nil

@@ -156,7 +156,7 @@ func decodeContext(cc raftpb.ConfChange) (ConfigChangeContext, error) {
 		return context, fmt.Errorf("membership: context of configuration change %d: %w", cc.ID, err)
 	}
 	if uint64(context.ID) != cc.NodeID {
-		return context, fmt.Errorf("membership: configuration change %d is for member %x, its context for member %s",
+		return context, fmt.Errorf("membership: configuration change %d is for member %x, but its context is for member %s",
 			cc.ID, cc.NodeID, context.ID)
 	}
 	return context, nil

@@ -71,7 +71,7 @@ func (c *RaftCluster) countVoters(without ids.ID) (voters, started int) {
 
 func checkMajority(what string, voters, started int) error {
 	if quorum := voters/2 + 1; started < quorum {
-		return fmt.Errorf("%w: after %s %d of %d voters would have started, and %d are a majority",
+		return fmt.Errorf("%w: after %s %d of %d voters would have started, but a majority is %d",
 			ErrNotEnoughStarted, what, started, voters, quorum)
 	}
 	return nil

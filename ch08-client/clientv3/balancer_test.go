@@ -51,7 +51,6 @@ func TestASilentMemberIsSkipped(t *testing.T) {
 	silent(3)
 	require.Equal(t, []int{2, 3, 1}, calls(3, t.Context()), "all are silent, so all are used")
 	require.Equal(t, []int{2, 2, 2}, calls(3, t.Context(), 2), "only 2 is used once it responds again")
-	require.Less(t, time.Duration(0), time.Since(processStart))
 }
 
 // One of two members stops responding. A client that makes one call at a time sends it only one or two

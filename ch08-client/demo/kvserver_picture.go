@@ -12,7 +12,7 @@ import (
 // drawRequest draws how far a request got inside the member. The hops are the steps that were recorded
 // for the request.
 func drawRequest(story lang.Story, name string, hops []hop.Hop, r clientv3.OpResponse, err error) {
-	w := trail.WayOf(name, hops)
+	w := trail.WaterfallOf(name, hops)
 	sentence := takesNoEntry
 	switch {
 	case len(hops) == 0:

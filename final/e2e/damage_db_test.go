@@ -44,7 +44,7 @@ func TestDatabasesThatAreRefused(t *testing.T) {
 		{"empty header", patch(0, string(make([]byte, 8192))), "the database file is damaged"},
 		{"truncated", func(t *testing.T, path string) { require.NoError(t, os.Truncate(path, 8192)) }, "its end is missing"},
 		{"empty pages", patch(8192, string(make([]byte, 1<<16))), "says that it is page 0"},
-		{"without a bucket", change(func(tx *bolt.Tx) error { return tx.DeleteBucket([]byte("key")) }), "no bucket key"},
+		{"without a bucket", change(func(tx *bolt.Tx) error { return tx.DeleteBucket([]byte("key")) }), "not the bucket key"},
 		{"an invalid record", put("key", "\x00\x00\x00\x00\x00\x00\x00\x09_\x00\x00\x00\x00\x00\x00\x00\x63", "\x0a\x09k"), "record 9.99 is not a key-value"},
 		{"a key that is not a revision", put("key", "k", "v"), "is not a revision"},
 		{"an index of three bytes", put("meta", "consistent_index", "abc"), "consistent index"},

@@ -79,7 +79,7 @@ func TestValidateNamesTheMistake(t *testing.T) {
 		},
 			"--listen-peer-urls: https://127.0.0.1:2380 needs a certificate: give --peer-cert-file and --peer-key-file, or --peer-auto-tls"},
 		{"a key without a certificate", func(c *Config) { c.ClientTLSInfo.KeyFile = "k" },
-			`--cert-file and --key-file go together: got "" and "k"`},
+			`--cert-file and --key-file must be set together: got "" and "k"`},
 		{"two names allowed", func(c *Config) { c.PeerTLSInfo.AllowedCN, c.PeerTLSInfo.AllowedHostname = "a", "b" },
 			"cannot be used together"},
 		{"certificates without TLS", func(c *Config) { c.PeerTLSInfo.ClientCertAuth = true },

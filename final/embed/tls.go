@@ -45,7 +45,7 @@ func (c *Config) checkTLS() error {
 			info, auto, prefix = c.PeerTLSInfo, c.PeerAutoTLS, "--peer-"
 		}
 		if (info.CertFile == "") != (info.KeyFile == "") {
-			return fmt.Errorf("%scert-file and %skey-file go together: got %q and %q",
+			return fmt.Errorf("%scert-file and %skey-file must be set together: got %q and %q",
 				prefix, prefix, info.CertFile, info.KeyFile)
 		}
 		i := slices.IndexFunc(l.urls, secure)
@@ -152,7 +152,7 @@ func (c *Config) prepared(info transport.TLSInfo, auto bool, listen []url.URL, d
 	}
 
 	if auto && info.CertFile != "" {
-		c.logger().Warn("a certificate is given, so none is created", "cert-file", info.CertFile)
+		c.logger().Warn("a certificate was provided, so no self-signed one is created", "cert-file", info.CertFile)
 	}
 	if auto && info.CertFile == "" {
 		validity := time.Duration(c.SelfSignedCertValidity) * year

@@ -14,7 +14,7 @@ import (
 
 // This file is the lab's checkpoint. It checks that reads and watches report the same history.
 
-// TestWatchesAgreeWithReads runs random requests while a client builds its own copy of the keys from watch events alone.
+// This test runs random requests while a client builds its own copy of the keys from watch events alone.
 // At each revision, the copy must match what a read at that revision returns.
 func TestWatchesAgreeWithReads(t *testing.T) {
 	seeds.Each(20, 12, func(seed uint64, _ int) {

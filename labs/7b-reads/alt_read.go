@@ -15,8 +15,8 @@ func (r *readers) linearizableReadLoop() {
 			changed := r.raft.leaderChangedNotify()
 			round := r.next.Swap(newReadRound())
 			err := r.catchUp(changed)
-			round.question = r.question
-			r.raft.cfg.Hop.At(hop.CaughtUp, hop.IDs{Request: round.question})
+			round.requestID = r.requestID
+			r.raft.cfg.Hop.At(hop.CaughtUp, hop.IDs{Request: round.requestID})
 			round.finish(err)
 		}
 	}
@@ -37,7 +37,7 @@ func (r *readers) awaitAnswer(
 ) (index uint64, answered bool, err error) {
 	select {
 	case rs := <-r.raft.readStateC:
-		if !slices.Contains(attempts, questionOf(rs.RequestCtx)) {
+		if !slices.Contains(attempts, requestIDOf(rs.RequestCtx)) {
 			return r.awaitAnswer(attempts, retry, leaderChanged, deadline)
 		}
 		index, answered = rs.Index, true

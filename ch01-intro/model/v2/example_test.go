@@ -3,6 +3,7 @@ package v2_test
 import (
 	"encoding/json"
 	"fmt"
+	"strings"
 	"time"
 
 	v2 "insideetcd/ch01-intro/model/v2"
@@ -11,8 +12,8 @@ import (
 // noon is the time at which the stories begin.
 var noon = time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
 
-// story wraps a tree and prints one line for each operation. The line shows the index after the
-// operation and the response that the HTTP API would send.
+// story wraps a tree and prints the index after each operation, followed by the response that the HTTP API
+// would send. The previous node, if there is one, gets a line of its own.
 type story struct{ *v2.Tree }
 
 func begin() story { return story{v2.New(0, noon)} }
@@ -23,7 +24,8 @@ func (s story) print(e *v2.Event, err error) {
 		answer = err
 	}
 	text, _ := json.Marshal(answer)
-	fmt.Printf("at %d  %s\n", s.Index(), text)
+	lines := strings.Replace(string(text), `"prevNode"`, "\n"+`       "prevNode"`, 1)
+	fmt.Printf("at %d  %s\n", s.Index(), lines)
 }
 
 func file(value string) v2.Write { return v2.Write{Value: value} }
@@ -42,8 +44,10 @@ func ExampleTree_Set() {
 	s.print(s.Set("/a/b", file("")))
 	// Output:
 	// at 1  {"action":"set","node":{"key":"/a","value":"1","modifiedIndex":1,"createdIndex":1}}
-	// at 2  {"action":"set","node":{"key":"/a","value":"2","modifiedIndex":2,"createdIndex":2},"prevNode":{"key":"/a","value":"1","modifiedIndex":1,"createdIndex":1}}
-	// at 3  {"action":"update","node":{"key":"/a","value":"3","modifiedIndex":3,"createdIndex":2},"prevNode":{"key":"/a","value":"2","modifiedIndex":2,"createdIndex":2}}
+	// at 2  {"action":"set","node":{"key":"/a","value":"2","modifiedIndex":2,"createdIndex":2},
+	//        "prevNode":{"key":"/a","value":"1","modifiedIndex":1,"createdIndex":1}}
+	// at 3  {"action":"update","node":{"key":"/a","value":"3","modifiedIndex":3,"createdIndex":2},
+	//        "prevNode":{"key":"/a","value":"2","modifiedIndex":2,"createdIndex":2}}
 	// at 3  {"action":"get","node":{"key":"/a","value":"3","modifiedIndex":3,"createdIndex":2}}
 	// at 3  {"errorCode":107,"message":"Root is read only","cause":"/","index":3}
 	// at 3  {"errorCode":104,"message":"Not a directory","cause":"/a","index":3}
@@ -95,14 +99,16 @@ func ExampleTree_CompareAndSwap() {
 	s.print(s.CompareAndDelete("/a", "2", 3))
 	s.print(s.CompareAndDelete("/", "2", 3))
 	// Output:
-	// at 3  {"action":"compareAndSwap","node":{"key":"/a","value":"2","modifiedIndex":3,"createdIndex":1},"prevNode":{"key":"/a","value":"1","modifiedIndex":1,"createdIndex":1}}
+	// at 3  {"action":"compareAndSwap","node":{"key":"/a","value":"2","modifiedIndex":3,"createdIndex":1},
+	//        "prevNode":{"key":"/a","value":"1","modifiedIndex":1,"createdIndex":1}}
 	// at 3  {"errorCode":101,"message":"Compare failed","cause":"[1 != 2] [1 != 3]","index":3}
 	// at 3  {"errorCode":101,"message":"Compare failed","cause":"[1 != 3]","index":3}
 	// at 3  {"errorCode":102,"message":"Not a file","cause":"/dir","index":3}
 	// at 3  {"errorCode":100,"message":"Key not found","cause":"/none","index":3}
 	// at 3  {"errorCode":107,"message":"Root is read only","cause":"/","index":3}
 	// at 3  {"errorCode":101,"message":"Compare failed","cause":"[1 != 2]","index":3}
-	// at 4  {"action":"compareAndDelete","node":{"key":"/a","modifiedIndex":4,"createdIndex":1},"prevNode":{"key":"/a","value":"2","modifiedIndex":3,"createdIndex":1}}
+	// at 4  {"action":"compareAndDelete","node":{"key":"/a","modifiedIndex":4,"createdIndex":1},
+	//        "prevNode":{"key":"/a","value":"2","modifiedIndex":3,"createdIndex":1}}
 	// at 4  {"errorCode":102,"message":"Not a file","index":4}
 }
 
@@ -121,11 +127,14 @@ func ExampleTree_Delete() {
 	// Output:
 	// at 1  {"errorCode":102,"message":"Not a file","cause":"/dir","index":1}
 	// at 1  {"errorCode":108,"message":"Directory not empty","cause":"/dir","index":1}
-	// at 2  {"action":"delete","node":{"key":"/dir/a","modifiedIndex":2,"createdIndex":1},"prevNode":{"key":"/dir/a","value":"1","modifiedIndex":1,"createdIndex":1}}
+	// at 2  {"action":"delete","node":{"key":"/dir/a","modifiedIndex":2,"createdIndex":1},
+	//        "prevNode":{"key":"/dir/a","value":"1","modifiedIndex":1,"createdIndex":1}}
 	// at 2  {"errorCode":100,"message":"Key not found","cause":"/dir/a","index":2}
-	// at 3  {"action":"delete","node":{"key":"/dir","dir":true,"modifiedIndex":3,"createdIndex":1},"prevNode":{"key":"/dir","dir":true,"modifiedIndex":1,"createdIndex":1}}
+	// at 3  {"action":"delete","node":{"key":"/dir","dir":true,"modifiedIndex":3,"createdIndex":1},
+	//        "prevNode":{"key":"/dir","dir":true,"modifiedIndex":1,"createdIndex":1}}
 	// at 3  {"errorCode":107,"message":"Root is read only","cause":"/","index":3}
-	// at 5  {"action":"delete","node":{"key":"/dir","dir":true,"modifiedIndex":5,"createdIndex":4},"prevNode":{"key":"/dir","dir":true,"modifiedIndex":4,"createdIndex":4}}
+	// at 5  {"action":"delete","node":{"key":"/dir","dir":true,"modifiedIndex":5,"createdIndex":4},
+	//        "prevNode":{"key":"/dir","dir":true,"modifiedIndex":4,"createdIndex":4}}
 }
 
 // An update does not change the kind of a node: a directory remains a directory, and only its
@@ -139,7 +148,8 @@ func ExampleTree_Update() {
 	s.print(s.Update("/none", file("1")))
 	s.print(s.Update("/", file("1")))
 	// Output:
-	// at 2  {"action":"update","node":{"key":"/dir","dir":true,"expiration":"2026-01-01T12:00:05Z","ttl":5,"modifiedIndex":2,"createdIndex":1},"prevNode":{"key":"/dir","dir":true,"modifiedIndex":1,"createdIndex":1}}
+	// at 2  {"action":"update","node":{"key":"/dir","dir":true,"expiration":"2026-01-01T12:00:05Z","ttl":5,"modifiedIndex":2,"createdIndex":1},
+	//        "prevNode":{"key":"/dir","dir":true,"modifiedIndex":1,"createdIndex":1}}
 	// at 2  {"action":"get","node":{"key":"/dir","dir":true,"expiration":"2026-01-01T12:00:05Z","ttl":5,"nodes":[{"key":"/dir/a","value":"1","modifiedIndex":1,"createdIndex":1}],"modifiedIndex":1,"createdIndex":1}}
 	// at 2  {"errorCode":102,"message":"Not a file","cause":"/dir","index":2}
 	// at 2  {"errorCode":100,"message":"Key not found","cause":"/none","index":2}
@@ -167,15 +177,19 @@ func ExampleTree_Advance() {
 	// at 2  {"action":"set","node":{"key":"/b","value":"1","expiration":"2026-01-01T12:00:05Z","ttl":5,"modifiedIndex":2,"createdIndex":2}}
 	// at 3  {"action":"set","node":{"key":"/dir","dir":true,"expiration":"2026-01-01T12:00:07Z","ttl":7,"modifiedIndex":3,"createdIndex":3}}
 	// at 4  {"action":"set","node":{"key":"/dir/x","value":"1","expiration":"2026-01-01T12:00:07Z","ttl":7,"modifiedIndex":4,"createdIndex":4}}
-	// at 5  {"action":"set","node":{"key":"/a","value":"1","expiration":"2026-01-01T12:00:20Z","ttl":20,"modifiedIndex":5,"createdIndex":5},"prevNode":{"key":"/a","value":"1","expiration":"2026-01-01T12:00:10Z","ttl":10,"modifiedIndex":1,"createdIndex":1}}
+	// at 5  {"action":"set","node":{"key":"/a","value":"1","expiration":"2026-01-01T12:00:20Z","ttl":20,"modifiedIndex":5,"createdIndex":5},
+	//        "prevNode":{"key":"/a","value":"1","expiration":"2026-01-01T12:00:10Z","ttl":10,"modifiedIndex":1,"createdIndex":1}}
 	// at 5  {"errorCode":100,"message":"Key not found","cause":"/none","index":5}
 	// 4 s
 	// 8 s
-	// at 7  {"action":"expire","node":{"key":"/b","modifiedIndex":6,"createdIndex":2},"prevNode":{"key":"/b","value":"1","expiration":"2026-01-01T12:00:05Z","ttl":-3,"modifiedIndex":2,"createdIndex":2}}
-	// at 7  {"action":"expire","node":{"key":"/dir","dir":true,"modifiedIndex":7,"createdIndex":3},"prevNode":{"key":"/dir","dir":true,"expiration":"2026-01-01T12:00:07Z","ttl":-1,"modifiedIndex":3,"createdIndex":3}}
+	// at 7  {"action":"expire","node":{"key":"/b","modifiedIndex":6,"createdIndex":2},
+	//        "prevNode":{"key":"/b","value":"1","expiration":"2026-01-01T12:00:05Z","ttl":-3,"modifiedIndex":2,"createdIndex":2}}
+	// at 7  {"action":"expire","node":{"key":"/dir","dir":true,"modifiedIndex":7,"createdIndex":3},
+	//        "prevNode":{"key":"/dir","dir":true,"expiration":"2026-01-01T12:00:07Z","ttl":-1,"modifiedIndex":3,"createdIndex":3}}
 	// 3 s
 	// 20 s
-	// at 8  {"action":"expire","node":{"key":"/a","modifiedIndex":8,"createdIndex":5},"prevNode":{"key":"/a","value":"1","expiration":"2026-01-01T12:00:20Z","modifiedIndex":5,"createdIndex":5}}
+	// at 8  {"action":"expire","node":{"key":"/a","modifiedIndex":8,"createdIndex":5},
+	//        "prevNode":{"key":"/a","value":"1","expiration":"2026-01-01T12:00:20Z","modifiedIndex":5,"createdIndex":5}}
 }
 
 // A watch returns the first event from an index on. The next watch continues from there.
@@ -205,9 +219,11 @@ func ExampleTree_First() {
 	// at 3  {"action":"set","node":{"key":"/dir/a","value":"1","modifiedIndex":2,"createdIndex":2}}
 	// at 3  null
 	// at 3  {"action":"set","node":{"key":"/dir/_hidden","value":"1","modifiedIndex":1,"createdIndex":1}}
-	// at 4  {"action":"delete","node":{"key":"/dir","dir":true,"modifiedIndex":4,"createdIndex":1},"prevNode":{"key":"/dir","dir":true,"modifiedIndex":1,"createdIndex":1}}
+	// at 4  {"action":"delete","node":{"key":"/dir","dir":true,"modifiedIndex":4,"createdIndex":1},
+	//        "prevNode":{"key":"/dir","dir":true,"modifiedIndex":1,"createdIndex":1}}
 	// at 4  null
-	// at 4  {"action":"delete","node":{"key":"/dir","dir":true,"modifiedIndex":4,"createdIndex":1},"prevNode":{"key":"/dir","dir":true,"modifiedIndex":1,"createdIndex":1}}
+	// at 4  {"action":"delete","node":{"key":"/dir","dir":true,"modifiedIndex":4,"createdIndex":1},
+	//        "prevNode":{"key":"/dir","dir":true,"modifiedIndex":1,"createdIndex":1}}
 	// at 4  {"action":"set","node":{"key":"/dir/_hidden","value":"1","modifiedIndex":1,"createdIndex":1}}
 	// at 1004  {"errorCode":401,"message":"The event in requested index is outdated and cleared","cause":"the requested history has been cleared [5/1]","index":1004}
 }

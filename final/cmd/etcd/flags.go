@@ -57,7 +57,7 @@ var errUsage = errors.New("wrong flag")
 func parse(args, environ []string) (*options, error) {
 	// Check for these subcommands first, because otherwise the error would complain about unknown flags.
 	if len(args) > 0 && (args[0] == "gateway" || args[0] == "grpc-proxy") {
-		return nil, fmt.Errorf("'etcd %s' is left out on purpose: run etcd's own in front of this server, "+
+		return nil, fmt.Errorf("'etcd %s' is not implemented: run the one from etcd in front of this server, "+
 			"or point clients directly at the members", args[0])
 	}
 

@@ -69,7 +69,7 @@ func openOutput(name string, stdout, stderr io.Writer) (io.Writer, error) {
 
 func (o logOptions) check() error {
 	if !slices.Contains([]string{"zap", "slog", "capnslog"}, o.logger) {
-		return fmt.Errorf("--logger %q is none of zap, slog, capnslog", o.logger)
+		return fmt.Errorf("--logger %q is not one of zap, slog or capnslog", o.logger)
 	}
 	if !slices.Contains([]string{"", "json", "console"}, o.format) {
 		return fmt.Errorf("--log-format %q is neither json nor console", o.format)

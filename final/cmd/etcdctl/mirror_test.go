@@ -29,9 +29,9 @@ func keysBelow(t *testing.T, client *clientv3.Client, prefix string) string {
 	return strings.Join(lines, "\n")
 }
 
-// TestAMirrorContinuesAfterACompaction restarts a mirror after a compaction. Keys that were deleted in
-// the meantime must be deleted at the destination too. Other keys at the destination must remain.
-func TestAMirrorContinuesAfterACompaction(t *testing.T) {
+// A mirror reads all keys again when the source has compacted revisions that it still needs. In that second
+// round, it must delete the keys that have disappeared, but keep the destination's other keys.
+func TestAMirrorsSecondRoundDeletesMissingKeys(t *testing.T) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	from, to := v3rpctest.Client(t, v3rpctest.Start(t)), v3rpctest.Client(t, v3rpctest.Start(t))
 	put := func(c *clientv3.Client, key, value string) {
@@ -43,7 +43,7 @@ func TestAMirrorContinuesAfterACompaction(t *testing.T) {
 		put(from, fmt.Sprintf("a/%d", i), "old")
 	}
 	put(to, "b/foreign", "stays")
-	m := &mirrorMaker{from: from, to: to, prefix: "a/", destPrefix: "b/", maxOps: mirrorOps, copied: map[string]int{}}
+	m := &mirrorMaker{from: from, to: to, prefix: "a/", destPrefix: "b/", maxOps: 100, copied: map[string]int{}}
 	ended := make(chan error)
 	same := func() bool {
 		theirs := strings.ReplaceAll(keysBelow(t, to, "b/")+"\n", "foreign=stays\n", "")
@@ -52,7 +52,7 @@ func TestAMirrorContinuesAfterACompaction(t *testing.T) {
 	go func() { ended <- m.runRound(ctx) }()
 	require.Eventually(t, same, 30*time.Second, time.Millisecond)
 
-	// Delete many keys in a single revision, and then put a new key.
+	// Delete 111 keys in a single revision, which is more than maxOps, and then put a new key.
 	_, err := from.Delete(ctx, "a/1", clientv3.WithPrefix())
 	require.NoError(t, err)
 	put(from, "a/new", "new")

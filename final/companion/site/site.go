@@ -87,7 +87,10 @@ func Write(dir string, o Options, progress io.Writer) error {
 // addressesOf returns every URL that the companion might serve, without the language prefix. The companion will refuse
 // to serve some of these URLs, such as those of the files in a member's data directory.
 func addressesOf(project fs.FS) []string {
-	all := []string{"", "playground", "game", "live", "contents", "code", "index.json", "conversions.json", "lines.json"}
+	all := []string{
+		"", "playground", "game", "live", "contents", "code",
+		"index.json", "conversions.json", "lines.json",
+	}
 	for _, scene := range scenario.Scenes() {
 		all = append(all, "run.json?scene="+scene.Name)
 	}

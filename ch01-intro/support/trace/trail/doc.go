@@ -6,7 +6,7 @@
 // those hops:
 //
 //   - [Print] writes them to a terminal, with one paragraph per goroutine.
-//   - [Way] is the diagram in a guided reading, with one row per goroutine of a single member.
+//   - [Waterfall] is the diagram in a guided reading, with one row per goroutine of a single member.
 //   - [Timeline] is the diagram on a running cluster's web page, with all members and real times.
 //
 // All three take their texts from the table in steps.go.

@@ -8,10 +8,10 @@ import (
 // Meaning explains what happens at a step, and which goroutine receives the request next.
 func Meaning(step hop.Step) lang.Text { return steps[step].meaning }
 
-// A description holds everything that the [Way] and [Timeline] diagrams need to know about one step.
+// A description holds everything that the [Waterfall] and [Timeline] diagrams need to know about one step.
 type description struct {
 	meaning lang.Text
-	label   lang.Text // the word in the step's box in a Way; empty if no Way shows the step
+	label   lang.Text // the word in the step's box in a Waterfall; empty if no Waterfall shows the step
 	result  lang.Text // note to show in a Timeline once this step is reached; may be empty
 	layer   string    // selects the step's row in a Timeline; one of the names in layers
 	walk    string    // ID of the walk (guided reading) that explains the step

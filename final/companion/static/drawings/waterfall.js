@@ -15,7 +15,7 @@ import { Box, boxAt } from "../requests.js";
 import * as Server from "../server.js";
 
 /**
- * The state of a frame. See Way in ch01-intro/support/trace/trail/way.go.
+ * The state of a frame. See Waterfall in ch01-intro/support/trace/trail/waterfall.go.
  *
  * @typedef {object} Way
  * @property {string} request

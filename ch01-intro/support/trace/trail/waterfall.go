@@ -10,10 +10,10 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// A Way is one frame of the "waterfall" animation, which shows the path of a request with one row per
-// goroutine. A Way keeps the order of the request's steps (hops), but omits their times and the
+// A Waterfall is one frame of the "waterfall" animation, which shows the path of a request with one row per
+// goroutine. A Waterfall keeps the order of the request's steps (hops), but omits their times and the
 // request's real ID, because the frames must come out the same in every run.
-type Way struct {
+type Waterfall struct {
 	Request  string `json:"request"`
 	Hops     []Box  `json:"hops"`
 	At       int    `json:"at"` // index of the latest hop that has happened
@@ -22,7 +22,7 @@ type Way struct {
 	Response string `json:"response,omitempty"`
 }
 
-// A Box is one step in a [Way] diagram. It comes either from a hop.Hook or from the demonstration that
+// A Box is one step in a [Waterfall] diagram. It comes either from a hop.Hook or from the demonstration that
 // draws the diagram.
 type Box struct {
 	Row    string   `json:"row"`
@@ -48,10 +48,10 @@ const requestID = "ID #1"
 // Refused is the step in which a gRPC service rejects a request instead of passing it on.
 const Refused hop.Step = "refused"
 
-// WayOf builds a [Way] from the hops of one call to a single-member cluster. In such a cluster, each
+// WaterfallOf builds a [Waterfall] from the hops of one call to a single-member cluster. In such a cluster, each
 // hop causes the next one.
-func WayOf(request string, hops []hop.Hop) Way {
-	w := Way{Request: request}
+func WaterfallOf(request string, hops []hop.Hop) Waterfall {
+	w := Waterfall{Request: request}
 	for _, h := range hops {
 		if w.has(h.Step) { // a slow member may repeat its ReadIndex request
 			continue
@@ -72,7 +72,7 @@ func WayOf(request string, hops []hop.Hop) Way {
 	return w
 }
 
-// rowOf returns the name of the row in a [Way] that represents the goroutine on which h happened.
+// rowOf returns the name of the row in a [Waterfall] that represents the goroutine on which h happened.
 func rowOf(h hop.Hop) string {
 	if h.Member == "client" {
 		return "client"
@@ -93,13 +93,13 @@ func rowOf(h hop.Hop) string {
 }
 
 // has reports whether w already contains the step.
-func (w Way) has(step hop.Step) bool {
+func (w Waterfall) has(step hop.Step) bool {
 	return slices.ContainsFunc(w.Hops, func(h Box) bool { return h.Step == step })
 }
 
 // DrawHops adds one animation frame per hop to the story. Each frame is named after its hop's step. If
 // the name argument is not empty, it is used as a prefix for the frames' names.
-func (w Way) DrawHops(story lang.Story, name string) {
+func (w Waterfall) DrawHops(story lang.Story, name string) {
 	for i, h := range w.Hops {
 		w.At, w.Code = i, h.code
 		w.draw(story, strings.TrimSpace(name+" "+string(h.Step)), cmp.Or(h.Sentence, Meaning(h.Step)))
@@ -108,13 +108,13 @@ func (w Way) DrawHops(story lang.Story, name string) {
 
 // DrawWhole adds a single frame that shows the whole path and the response. The frame is named after
 // the request.
-func (w Way) DrawWhole(story lang.Story, response string, sentence lang.Text) {
+func (w Waterfall) DrawWhole(story lang.Story, response string, sentence lang.Text) {
 	w.At = len(w.Hops) - 1
 	w.Response = response
 	w.draw(story, w.Request, sentence)
 }
 
-func (w Way) draw(story lang.Story, name string, sentence lang.Text) {
+func (w Waterfall) draw(story lang.Story, name string, sentence lang.Text) {
 	words := map[string]lang.Text{
 		"hint": {
 			EN: "An arrow between two goroutines is a channel, a queue or the network.",
