@@ -2,7 +2,8 @@
 // others. It works on the code of a stop, and on a whole file. See lines.go for the recordings.
 
 import { $, $$, element } from "./page.js";
-import { request, top } from "./server.js";
+import { request } from "./fetch.js";
+import { top } from "./server.js";
 
 const numberOf = line => Number(line.dataset.n ?? line.id.slice(1));
 

@@ -1,6 +1,7 @@
 // This module sends requests to the running cluster. The server is final/cmd/cluster/web.go.
 
-import { language, request } from "./server.js";
+import { request } from "./fetch.js";
+import { language } from "./server.js";
 
 const pollIntervalMillis = 250;
 const pollTimeoutMillis = 10_000;

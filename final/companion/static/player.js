@@ -10,10 +10,11 @@ import { $, $$, onKey } from "./page.js";
 import { html, render } from "./vendor/preact-htm.js";
 import { showCode } from "./code.js";
 import { range } from "./draw.js";
+import { request } from "./fetch.js";
 import { animationsOn, glide, move, prefersStill, stopGliding, stopMotion } from "./motion.js";
 import { Pane } from "./pane.js";
 import { actsOf, nextTick, prepare } from "./raftrun.js";
-import { request, top } from "./server.js";
+import { top } from "./server.js";
 
 const main = $("main");
 const pane = $("#pane");

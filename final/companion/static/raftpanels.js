@@ -3,9 +3,10 @@
 
 import { html, useLayoutEffect, useState } from "./vendor/preact-htm.js";
 import { classes, hue, range, sum } from "./draw.js";
+import { request } from "./fetch.js";
 import { thing } from "./motion.js";
 import { nameOf, prepare } from "./raftrun.js";
-import { request, top } from "./server.js";
+import { top } from "./server.js";
 
 // ---------- Terms ----------
 

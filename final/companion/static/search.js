@@ -2,8 +2,9 @@
 // leaves the searching itself to ranking.js.
 
 import { $, $$, element } from "./page.js";
+import { request } from "./fetch.js";
 import { buildIndex, search } from "./ranking.js";
-import { language, linkTo, request, top } from "./server.js";
+import { language, linkTo, top } from "./server.js";
 
 const dialog = $("#finder");
 const field = $("input", dialog);

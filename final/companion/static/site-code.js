@@ -3,7 +3,8 @@
 
 import { $ } from "./page.js";
 import { setUpRecordings } from "./etcd-lines.js";
-import { language, request } from "./server.js";
+import { request } from "./fetch.js";
+import { language } from "./server.js";
 
 // loadCode returns the <main> element that shows a file, in the language of the page.
 async function loadCode(file) {
