@@ -36,4 +36,4 @@ jobs:
         with:
           version: v2.12.2 # the same as in .ci/run
       - run: bash .ci/run quick
-      - run: bash .ci/run prettier
+      - run: bash .ci/run prettier typescript

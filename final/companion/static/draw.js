@@ -27,6 +27,11 @@ export const classes = (...names) => names.filter(Boolean).join(" ");
 
 export const sum = numbers => numbers.reduce((total, n) => total + n, 0);
 
+// ascending and descending return a comparison function that sorts items by a key. The key may be
+// a boolean, in which case false is less than true.
+export const ascending = keyOf => (a, b) => Number(keyOf(a)) - Number(keyOf(b));
+export const descending = keyOf => (a, b) => Number(keyOf(b)) - Number(keyOf(a));
+
 // range returns count consecutive integers, starting at first.
 export const range = (first, count) => Array.from({ length: count }, (_, i) => first + i);
 

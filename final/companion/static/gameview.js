@@ -20,7 +20,7 @@ function harmCue({ logs, lost, read }) {
 
 // restoreFocus moves the focus to the obvious next button, if the one that had it has gone.
 function restoreFocus() {
-  const isLost = document.activeElement === document.body || document.activeElement.disabled;
+  const isLost = document.activeElement.matches("body, :disabled");
   if (!isLost || !navigator.userActivation?.hasBeenActive) return;
   $(".board .primary, .moves [aria-disabled=false]")?.focus({ preventScroll: true });
 }

@@ -19,7 +19,7 @@ import { range } from "./draw.js";
  *   acknowledgment.
  * @property {Object<string, Point[]>} wires The wire that leads to each station.
  *
- * @typedef {ReturnType<box>} Box
+ * @typedef {ReturnType<typeof box>} Box
  */
 
 const point = (x, y) => ({ x, y });

@@ -36,7 +36,7 @@ const beginning = {
 
 // While busy is set, an action decides what the map shows. The status in the state may then be
 // older than latestStatus, because slow motion lags behind the real cluster.
-let state = { ...beginning, status: { leader: "", members: [] }, busy: false };
+let state = { ...beginning, status: { leader: "", members: [] }, busy: false, skipping: false };
 let latestStatus;
 
 // say returns the text for a key, with each {name} replaced by the value of that name.

@@ -19,14 +19,15 @@
  * @param {object} [options]
  * @param {Route} [options.from] Where the thing comes from when it is new.
  * @param {Route} [options.to] Where the thing goes when it is missing from the next frame.
- * @param {"right"|"left"|"down"|"up"} [options.grows] The direction in which a new thing, such as
- *   a bar or an arrow, extends to its full length.
+ * @param {Direction|false} [options.grows] The direction in which a new thing, such as a bar or an
+ *   arrow, extends to its full length.
  * @param {boolean} [options.fleeting] Whether the thing belongs to just one frame, as the arrow of a
  *   message does. It then disappears as soon as the next motion begins.
  * @param {boolean} [options.concludes] Whether the thing reports a change, as a response does. The
  *   rest of the picture then changes when the thing sets out, instead of when it has arrived.
  * @param {number} [options.turn] Things with a higher turn start when the others have arrived.
  *
+ * @typedef {"right"|"left"|"down"|"up"} Direction
  * @typedef {string|{x: number, y: number}[]} Route Either the name of another thing, or points in
  *   the coordinates of the whole picture, which the thing's center passes in order.
  */
@@ -41,6 +42,8 @@ function millisOf(name) {
 }
 
 export const prefersStill = () => millisOf("--trip") === 0;
+
+const copyOf = element => element.cloneNode(true);
 
 // stopMotion ends the motion on a stage immediately.
 export function stopMotion(stage) {
@@ -66,15 +69,15 @@ export async function move(stage, redraw, speed = 1) {
     return;
   }
 
-  const copies = [picture().cloneNode(true)];
+  const copies = [copyOf(picture())];
   redraw();
-  copies.push(picture().cloneNode(true));
+  copies.push(copyOf(picture()));
   if (speed < 0) copies.reverse();
 
   // There are three layers. The earlier frame hides the later one until it fades. Above both is a
   // second copy of the later frame, in which only the things that move are visible.
   const [earlier, later] = copies;
-  const lifted = later.cloneNode(true);
+  const lifted = copyOf(later);
   lifted.classList.add("lifted");
   const cover = document.createElement("div");
   cover.className = "motion";
@@ -287,7 +290,8 @@ function start(earlier, later, lifted) {
   const end = Math.max(comingEnd, fadeStart + millisOf("--step"));
 
   const easing = getComputedStyle(earlier).getPropertyValue("--ease");
-  function play([element, keyframes], delay, duration) {
+  function play(effect, delay, duration) {
+    const [element, keyframes] = effect;
     const endDelay = end - delay - duration;
     return element.animate(keyframes, { delay, duration, endDelay, easing, fill: "both" });
   }

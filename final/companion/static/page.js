@@ -41,7 +41,7 @@ export function onKey(key, action, within = window) {
   within.addEventListener("keydown", event => {
     if (event.key !== key || event.ctrlKey || event.metaKey || event.altKey) return;
     // Check visibility too, because a dialog keeps the focus for one frame after it has closed.
-    if (event.target.closest?.(owners)?.checkVisibility()) return;
+    if (event.target instanceof Element && event.target.closest(owners)?.checkVisibility()) return;
     event.preventDefault();
     action(event);
   });

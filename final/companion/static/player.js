@@ -164,7 +164,7 @@ function readAddress() {
 
   // Without a scene in the address, read.js announces the cue to show.
   if (firstCue && !pinned) return;
-  open(place, step && (Math.trunc(step) || 0), {
+  open(place, step && (Math.trunc(Number(step)) || 0), {
     fromAddress: true,
     playing: !step && playsUnasked(),
   });

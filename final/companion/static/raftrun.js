@@ -3,6 +3,7 @@
 //
 // A recording identifies nodes by IDs, which start at 1. The ring uses positions, which start at 0.
 
+import { ascending } from "./draw.js";
 import { entryName } from "./logs.js";
 import { sidesOf } from "./walls.js";
 
@@ -132,7 +133,7 @@ export function electionsAt(run, step) {
     if (!node.role.includes("candidate") && !hasJustWon) return [];
 
     const received = replies.filter(reply => reply.ended <= step && !reply.lost);
-    received.sort((a, b) => a.ended - b.ended);
+    received.sort(ascending(message => message.ended));
     const votersOf = messages => [...new Set(messages.map(message => message.from))];
     const isGranted = reply => !reply.refusal && (isPreVote || reply.term === term);
     const yes = [candidate, ...votersOf(received.filter(isGranted))];
@@ -246,6 +247,7 @@ function messagesAt(run, step, say) {
   const maxQueued = 3;
   const arrival = run.steps[step].paragraph ? -1 : nextTick(run, step);
   const queueLengths = new Map();
+  /** @type {import("./ring.js").RingMessage[]} */
   const messages = [];
 
   for (const message of run.messages.filter(message => isShown(message, step))) {
@@ -282,11 +284,12 @@ function messagesAt(run, step, say) {
   }
 
   // If two loads overlap, Ring shows the first. Prefer the one that is still on its way.
-  return messages.sort((a, b) => a.ended - b.ended);
+  return messages.sort(ascending(message => message.ended));
 }
 
 // wordsOfKinds lists the kinds of message that are labeled with a word and a look. The first match
 // counts, and the patterns cover the names that both engines use.
+/** @type {[RegExp, string, string][]} */
 const wordsOfKinds = [
   [/PreVote$/, "askPreVote", "ballot"],
   [/Vote$/, "askVote", "ballot"],

@@ -2,7 +2,7 @@
 // cluster, or Multi-Paxos. Each labels those parts as a sketch. See views in raftstage.js.
 
 import { html } from "./vendor/preact-htm.js";
-import { Arrow, Cross, classes, range } from "./draw.js";
+import { Arrow, Cross, ascending, classes, range } from "./draw.js";
 import { Logs, entryName, layoutLogs } from "./logs.js";
 import { logsAt, majorityOf, nameOf } from "./raftrun.js";
 
@@ -65,7 +65,7 @@ const downAt = ({ run, step }) => run.steps[step].nodes.filter(node => node.role
 export function Sizes(props) {
   const { nodes } = props.run.steps[props.step];
   const isDown = id => nodes[id - 1].role === "down";
-  const realIds = range(1, nodes.length).sort((a, b) => isDown(a) - isDown(b));
+  const realIds = range(1, nodes.length).sort(ascending(isDown));
 
   const sizes = props.name === "seats" ? [nodes.length] : [3, 4, 5];
   const clusters = sizes.map(size => ({

@@ -135,8 +135,13 @@ export function Stage(props) {
 
 // ---------- Layout ----------
 
-// layout returns a box for each part that is shown. The client also has a port, which is the point
-// where its messages start, in the coordinates of the ring.
+/**
+ * layout returns a box for each part that is shown. The client also has a port, which is the point
+ * where its messages start, in the coordinates of the ring.
+ *
+ * @typedef {{x: number, y: number, width: number, height: number}} Box
+ * @returns {{ring?: Box, client?: Box & {port?: {x: number, y: number}}, votes?: Box, logs?: Box}}
+ */
 function layout(width, height, props) {
   const nodeCount = props.run.lanes.length;
   const { Panel, isAlone } = props.view;
@@ -151,13 +156,13 @@ function layout(width, height, props) {
   const isTall = !isCompared && width < 800 && height >= 200 + minLogsHeight(nodeCount);
   const boxes = (isTall ? layoutTall : layoutWide)(width, height, nodeCount);
   const { client, votes } = boxes;
-  client.port = { x: client.x - 24, y: client.y + 18 };
+  const port = { x: client.x - 24, y: client.y + 18 };
 
   // The votes take the client's place if there is no room for both.
   const hasRoom = votes.width >= 190;
   const votesOnly = { ...boxes, client: null, votes: { ...client, width: width - client.x } };
   if (!hasRoom && isAboutVotes(props)) return votesOnly;
-  return { ...boxes, votes: hasRoom && votes };
+  return { ...boxes, client: { ...client, port }, votes: hasRoom && votes };
 }
 
 const minLogsHeight = nodeCount => logsHeadingHeight + 36 * nodeCount;

@@ -98,7 +98,7 @@ function correct(index, word) {
 }
 
 // resultOf returns a key that is the same for all parts of one lesson or walk.
-function resultOf({ entry }) {
+function resultOf(entry) {
   const isPartOfPage = ["page", "question", "section"].includes(entry.kind);
   return isPartOfPage ? entry.url.split("#")[0] : entry;
 }
@@ -117,10 +117,14 @@ export function search(index, query) {
   const terms = tokenize(query, word => correct(index, word));
   const matches = index.search(
     { queries: terms },
-    { bm25, boost: fieldWeights, boostDocument: (id, term, { entry }) => kindWeights[entry.kind] },
+    {
+      bm25,
+      boost: fieldWeights,
+      boostDocument: (_id, _term, { entry }) => kindWeights[entry.kind],
+    },
   );
 
-  const results = [...Map.groupBy(matches, resultOf).values()].map(group => ({
+  const results = [...Map.groupBy(matches, match => resultOf(match.entry)).values()].map(group => ({
     entry: representative(group).entry,
     score: group.reduce((sum, match, i) => sum + match.score * decay ** i, 0),
   }));

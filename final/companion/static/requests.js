@@ -17,6 +17,11 @@ import { thing } from "./motion.js";
  * @property {number} applied
  */
 
+/**
+ * @template State
+ * @typedef {import("./pane.js").DrawingProps<RequestState & State>} RequestProps
+ */
+
 // A request arrives, then it has its effect, which may have a further one, and then the response
 // leaves.
 export const turns = { effect: 1, consequence: 2, response: 3 };

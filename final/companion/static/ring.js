@@ -1,7 +1,8 @@
 // This module draws the nodes of a cluster in a ring, with the messages between them.
 
 import { html } from "./vendor/preact-htm.js";
-import { Cross, Drum, classes, hue, pathThrough, pressable, range, widthOf } from "./draw.js";
+import { Cross, Drum } from "./draw.js";
+import { ascending, classes, hue, pathThrough, pressable, range, widthOf } from "./draw.js";
 import { thing } from "./motion.js";
 import { distanceToWall, layoutWalls, separates, sidesOf } from "./walls.js";
 
@@ -75,7 +76,7 @@ export function Ring(props) {
     const swerves = hasOncoming && to < nodes.length; // There is no room to swerve at the client.
     const arrow = layoutArrow(message, ends[from], ends[to], wallOf(from, to), swerves);
     const labels = [...tags, ...arrows.map(earlier => earlier.load)].filter(Boolean);
-    if (arrow.load && isCovered(arrow.load, circles, labels)) delete arrow.load;
+    if (arrow.load && isCovered(arrow.load, circles, labels)) arrow.load = null;
     arrows.push(arrow);
   }
 
@@ -100,7 +101,7 @@ export function Ring(props) {
 
   // Bare arrows are drawn first, so that they pass under the loads.
   const hasLoad = i => Boolean(arrows[i].load);
-  const order = range(0, messages.length).sort((a, b) => hasLoad(a) - hasLoad(b));
+  const order = range(0, messages.length).sort(ascending(hasLoad));
 
   return html`
     ${walls.length > 0 && html`<${Sides} circles=${circles} cuts=${cuts} />`}
@@ -173,7 +174,7 @@ function layoutArrow(message, from, to, wall, swerves) {
   const earliest = message.load ? behind + halfWidth : 9;
   const tip = Math.min(free, Math.max(earliest, free * message.at));
   const stop = message.waits || (message.lost && !wall && !message.glides) ? tip : free;
-  const arrow = { ...line, tip: message.ended ? stop : tip, stop };
+  const arrow = { ...line, tip: message.ended ? stop : tip, stop, load: null };
   if (!message.load && message.look !== "heartbeat") return arrow;
 
   const along = line.gap + arrow.tip - behind;

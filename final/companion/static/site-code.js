@@ -21,7 +21,7 @@ async function loadCode(file) {
 // jumpToLine goes to the line that the URL names, which did not exist when the browser first looked
 // for it. It preserves the focus, because the reader may already be typing a search.
 function jumpToLine() {
-  const focused = document.activeElement;
+  const focused = /** @type {HTMLElement} */ (document.activeElement);
   location.replace(location.hash);
   focused.focus({ preventScroll: true });
 }

@@ -11,6 +11,6 @@ function folderOf(tag) {
 
 const preferredFolder = navigator.languages.map(folderOf).find(Boolean);
 if (preferredFolder) {
-  const { src, dataset } = document.currentScript;
+  const { src, dataset } = /** @type {HTMLScriptElement} */ (document.currentScript);
   location.replace(new URL(`../${preferredFolder}/${dataset.file}${location.search}`, src));
 }

@@ -44,7 +44,7 @@ export async function respond(address, parameters) {
 }
 
 async function simulate(parameters) {
-  const bar = document.querySelector("#loading-simulator progress");
+  const bar = document.getElementById("loading-simulator").querySelector("progress");
 
   countWaiting("simulator", 1);
   try {

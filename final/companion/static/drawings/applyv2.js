@@ -4,6 +4,7 @@
 // The marks are the path of a key, "expiry", "now", "revision", and those of requests.js.
 
 import { html } from "../vendor/preact-htm.js";
+import { ascending } from "../draw.js";
 import { thing } from "../motion.js";
 import { Box, Exchange, Label, Log, Store } from "../requests.js";
 import { boxAt, entriesOf, layoutLog, layoutStage, topOf, turns } from "../requests.js";
@@ -20,7 +21,7 @@ import { boxAt, entriesOf, layoutLog, layoutStage, topOf, turns } from "../reque
 
 const pathsIn = state => Object.keys(state).filter(name => name.startsWith("/"));
 
-/** @param {import("../pane.js").DrawingProps<AppliedV2>} props */
+/** @param {import("../requests.js").RequestProps<AppliedV2 & import("../requests.js").LogState>} props */
 export function Drawing(props) {
   const { state, frames, step } = props;
   const view = layout(props);
@@ -48,7 +49,7 @@ function layout(props) {
   const stage = layoutStage(props, "entry");
   const paths = [...new Set(frames.flatMap(frame => pathsIn(frame.state)))];
   const topDirectory = path => path.split("/")[1];
-  paths.sort((a, b) => topDirectory(a) - topDirectory(b));
+  paths.sort(ascending(topDirectory));
 
   const firstRow = stage.wide ? 0.35 : 0.39;
   const lastRow = stage.wide ? 0.87 : 0.82;

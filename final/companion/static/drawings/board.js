@@ -13,7 +13,13 @@ import { Interval } from "./board-interval.js";
 import { Bead, Tag, clamp, tagSize } from "./board-parts.js";
 import { Store, idOf, survey } from "./board-store.js";
 
-/** @param {import("../pane.js").DrawingProps<object>} props */
+/**
+ * @typedef {object} BoardState
+ * @property {string} name The part of the scene that this board belongs to.
+ * @property {object[]} [stores] A range read has none.
+ */
+
+/** @param {import("../pane.js").DrawingProps<BoardState>} props */
 export function Drawing(props) {
   return html`<${props.state.stores ? Board : Interval} ...${props} />`;
 }

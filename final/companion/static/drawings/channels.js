@@ -14,6 +14,12 @@ import { Stall } from "./channels/stall.js";
 import { Transfer } from "./channels/transfer.js";
 import { Workers } from "./channels/workers.js";
 
+/**
+ * @typedef {object} Transport
+ * @property {string} view The name of the view that draws this frame.
+ * @property {object[]} [messages]
+ */
+
 const views = {
   burst: Burst,
   bytes: Bytes,
@@ -38,7 +44,7 @@ const views = {
  * - history lists the states that have the same view, up to and including the current one.
  * - isMarked reports whether the cue's mark, a list such as "pipeline, calls 1", contains a name.
  *
- * @param {import("../pane.js").DrawingProps<object>} props
+ * @param {import("../pane.js").DrawingProps<Transport>} props
  */
 export function Drawing(props) {
   const { state, frames, step, width, mark = "" } = props;

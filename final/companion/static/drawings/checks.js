@@ -25,7 +25,7 @@ import { bottomOf, boxAt, entriesOf, layoutLog, layoutStage, topOf, turns } from
 
 const gateNames = ["current", "permitted"];
 
-/** @param {import("../pane.js").DrawingProps<Checks>} props */
+/** @param {import("../requests.js").RequestProps<Checks & import("../requests.js").LogState>} props */
 export function Drawing(props) {
   const { state, frames, step } = props;
   const view = layout(props);

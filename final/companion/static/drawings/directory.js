@@ -8,7 +8,7 @@
 // The lesson hides some parts until it has explained them, by CSS classes such as "file-lock".
 
 import { html } from "../vendor/preact-htm.js";
-import { Cross, Handle, Part, classes, hue, range, sum, widthOf } from "../draw.js";
+import { Cross, Handle, Part, ascending, classes, hue, range, sum, widthOf } from "../draw.js";
 import { thing } from "../motion.js";
 
 /**
@@ -59,7 +59,7 @@ function reachOf(file) {
 // stays in its row when it becomes one of them.
 function rowsOf(state) {
   const isSpare = file => file.path.endsWith(".tmp");
-  const segments = filesIn(state, "wal").sort((a, b) => isSpare(a) - isSpare(b));
+  const segments = filesIn(state, "wal").sort(ascending(isSpare));
   return [...segments, ...filesIn(state, "snap"), ...filesIn(state, "/")];
 }
 
@@ -369,7 +369,7 @@ function Segment({ file, row, state, view, mark, say }) {
     ${hasZeros
       ? html`<${Box} look="gone" ...${zeros} ...${thing("zeros " + row, { grows: "right" })} />`
       : note && html`<text x=${end + 2} y=${height / 2 + 4.5} class="axis clear">${note}</text>`}
-    ${records.sort((a, b) => isDiamond(a) - isDiamond(b)).map(drawRecord)}
+    ${records.sort(ascending(isDiamond)).map(drawRecord)}
   `;
 }
 

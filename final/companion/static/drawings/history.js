@@ -11,7 +11,23 @@ import { thing } from "../motion.js";
 import { Bead, Tag, clamp, tagSize } from "./board-parts.js";
 import { Exchanges } from "./history-exchange.js";
 
-/** @param {import("../pane.js").DrawingProps<object>} props */
+/**
+ * @typedef {object} HistoryPicture
+ * @property {Object<number, string>} changes The text of each change, by revision.
+ * @property {number} oldest The history before this revision is gone.
+ * @property {Band[]} [bands] A frame without bands shows the calls of the v2 client.
+ *
+ * @typedef {object} Band
+ * @property {"stream"|"watch"|"request"} kind
+ * @property {string} option
+ * @property {string} [header]
+ * @property {number} from
+ * @property {number} next The first revision that the caller still needs.
+ * @property {boolean} broken
+ * @property {Object<number, string>} fates What became of each change, by revision.
+ */
+
+/** @param {import("../pane.js").DrawingProps<HistoryPicture>} props */
 export function Drawing({ state, frames, step, width, height, mark, say }) {
   const last = frames.findLast(frame => !frame.state.bands === !state.bands).state;
   const view = layout(last, width, height);
@@ -34,7 +50,8 @@ export function Drawing({ state, frames, step, width, height, mark, say }) {
 
 // layout takes the last state of this part of the scene. It gives a column to each revision, starting
 // with the one at which the first watch was created, and a row to each band.
-function layout({ changes, bands }, width, height) {
+function layout(last, width, height) {
+  const { changes, bands } = last;
   const wide = width >= 600;
   const written = Object.keys(changes).map(Number);
   const first = bands ? bands[0].from - 1 : written[0];

@@ -10,7 +10,16 @@ import { thing } from "../motion.js";
 import { Box } from "../requests.js";
 import { around } from "./board-parts.js";
 
-/** @param {import("../pane.js").DrawingProps<object>} props */
+/**
+ * @typedef {object} KVStore
+ * @property {boolean} running
+ * @property {Object<string, string>} memory The values of the keys, and the addresses of the members.
+ * @property {[index: number, term: number, command: string][]} entries
+ * @property {number} covered The last index that the snapshot covers.
+ * @property {?object} snapshot
+ */
+
+/** @param {import("../pane.js").DrawingProps<KVStore>} props */
 export function Drawing({ state, frames, width, height, mark, say }) {
   const view = layout(frames, width, height);
   const glowOf = name => mark === String(name) && "marked";

@@ -10,11 +10,20 @@ import { Arrow, classes, hue, range } from "../draw.js";
 import { thing } from "../motion.js";
 import { Box, boxAt } from "../requests.js";
 
+/**
+ * @typedef {object} Goroutines
+ * @property {string} via The channel that the frame is about.
+ * @property {?Object<string, boolean>} on The state of the channels that the loop can turn off.
+ * @property {Object<string, string[]>} calls The latest call on each channel, and its result.
+ * @property {?string[]} ready The contents of the Ready that the application is handling.
+ * @property {boolean} wrong Whether a planted bug has done its damage.
+ */
+
 const callerChannels = ["propc", "recvc", "status", "stop"];
 const applicationChannels = ["readyc", "advancec", "earlyReadyc"];
 const indexes = range(2, 4);
 
-/** @param {import("../pane.js").DrawingProps<object>} props */
+/** @param {import("../pane.js").DrawingProps<Goroutines>} props */
 export function Drawing({ state, step, width, height, mark, say }) {
   const view = layout(width, height);
   const glowOf = channel => channel === state.via && (state.wrong ? "harmed" : !mark && "marked");

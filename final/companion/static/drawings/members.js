@@ -22,7 +22,7 @@ import { arrowY, bottomOf, entriesOf, layoutLog, layoutStage, topOf, turns } fro
  * @property {Object<string, boolean>} [running] Leaves out the members that have never started.
  */
 
-/** @param {import("../pane.js").DrawingProps<Membership>} props */
+/** @param {import("../requests.js").RequestProps<Membership & import("../requests.js").LogState>} props */
 export function Drawing(props) {
   const { state, frames, step } = props;
   const view = layout(props);

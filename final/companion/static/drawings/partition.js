@@ -7,10 +7,18 @@ import { Arrow, Cross, classes, hue } from "../draw.js";
 import { thing } from "../motion.js";
 import { Bead, Tag, around } from "./board-parts.js";
 
+/**
+ * @typedef {object} Partition
+ * @property {boolean} isCut
+ * @property {{name: string, term: number, leader: string, changes: object[]}[]} members
+ * @property {string} call The call whose result the frame shows, if any.
+ * @property {string} result
+ */
+
 // These results mean that the member has sent nothing.
 const silences = ["nothing", "no response"];
 
-/** @param {import("../pane.js").DrawingProps<object>} props */
+/** @param {import("../pane.js").DrawingProps<Partition>} props */
 export function Drawing({ state, frames, step, width, height, say }) {
   const view = layout(width, height);
   const soFar = frames.slice(0, step + 1).map(frame => frame.state);

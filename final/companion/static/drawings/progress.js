@@ -9,7 +9,7 @@
 // A page can hide the fields of a Progress, which have the class "internals".
 
 import { html } from "../vendor/preact-htm.js";
-import { classes, hue, range, widthOf } from "../draw.js";
+import { classes, descending, hue, range, widthOf } from "../draw.js";
 import { Logs, entryName, layoutLogs, logsHeadingHeight } from "../logs.js";
 import { thing } from "../motion.js";
 import { Ring } from "../ring.js";
@@ -115,8 +115,8 @@ function layout(state, frames, marks, width, height) {
   // If the logs do not all fit, those of unmarked followers are the first to go.
   const logsHeight = height - 14;
   const rowCount = Math.floor((logsHeight - logsHeadingHeight) / minRowHeight);
-  const importance = row => marks.has(row.name) + 2 * (row.role !== "follower");
-  const kept = state.rows.toSorted((a, b) => importance(b) - importance(a)).slice(0, rowCount);
+  const importance = row => (marks.has(row.name) ? 1 : 0) + (row.role === "follower" ? 0 : 2);
+  const kept = state.rows.toSorted(descending(importance)).slice(0, rowCount);
 
   // Make room for the longest log of any frame, so that each index keeps its column.
   const indexCount = Math.max(...frames.flatMap(frame => frame.state.rows.map(lastIndexOf)));

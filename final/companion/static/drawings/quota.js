@@ -25,7 +25,7 @@ import { Box, Exchange, Glow, Label, boxAt, layoutStage, turns } from "../reques
 const usedIn = state => (state.compacted ? 0 : state.file);
 const commandOf = state => state.request.split(" ")[0];
 
-/** @param {import("../pane.js").DrawingProps<Quota>} props */
+/** @param {import("../requests.js").RequestProps<Quota>} props */
 export function Drawing(props) {
   const { state, frames } = props;
   const view = layout(props);

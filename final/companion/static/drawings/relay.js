@@ -9,6 +9,19 @@ import { Arrow, Cross, Part, classes } from "../draw.js";
 import { thing } from "../motion.js";
 import { Box, boxAt } from "../requests.js";
 
+/**
+ * @typedef {object} Exchange
+ * @property {number} asked The ID of the member that got the request.
+ * @property {string} request
+ * @property {string} response
+ * @property {boolean} wrong Whether the response is wrong.
+ * @property {number} lead
+ * @property {number} cutOff The ID of the member that is cut off, or 0.
+ * @property {number[]} applied The applied index of each member.
+ * @property {Object<number, string>} writes The values of x, by the index of their entry.
+ * @property {Object<string, Object<string, boolean>>} messages The routes of each kind of message.
+ */
+
 // The leader is in the middle, so that its messages do not cross a lane.
 const members = ["S3", "S1", "S2"];
 
@@ -16,9 +29,10 @@ const members = ["S3", "S1", "S2"];
 const writeKinds = ["MsgProp", "MsgApp", "MsgAppResp", "commit"];
 const readKinds = ["MsgReadIndex", "MsgHeartbeat", "MsgHeartbeatResp", "MsgReadIndexResp"];
 
-/** @param {import("../pane.js").DrawingProps<object>} props */
+/** @param {import("../pane.js").DrawingProps<Exchange>} props */
 export function Drawing({ state, step, width, height, mark, say }) {
   const view = layout(state, width, height);
+  /** @param {import("../motion.js").Direction} grows */
   const moves = (name, turn, grows = "right") => thing(`${step} ${name}`, { grows, turn });
   const shared = { state, view, moves, mark, say };
 

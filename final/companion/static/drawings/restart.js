@@ -29,7 +29,7 @@ import { Reads } from "./restart-reads.js";
 
 const partOf = target => ({ v3: "", consistent: "consistent-index" })[target] ?? "other-state";
 
-/** @param {import("../pane.js").DrawingProps<Restart>} props */
+/** @param {import("../requests.js").RequestProps<Restart>} props */
 export function Drawing(props) {
   const comparesReads = props.frames.some(frame => frame.state.request.includes("linearizable"));
   if (comparesReads) return html`<${Reads} ...${props} />`;

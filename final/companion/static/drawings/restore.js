@@ -29,7 +29,8 @@ export function Drawing(props) {
   const isSaved = put => put.revision <= view.saved;
 
   // drawPut draws a put in a row. If it is new there, it comes from the row named source.
-  function drawPut(put, { row, source, look = "committed t0", glow }) {
+  function drawPut(put, options) {
+    const { row, source, look = "committed t0", glow } = options;
     const place = { x: view.revisionX(put.revision), y: view.rows[row], r: view.r };
     const from = source && [{ x: place.x, y: view.rows[source] }];
     const turn = row === "watcher" ? turns.response : turns.effect;

@@ -19,7 +19,7 @@ import { bottomOf, boxAt, entriesOf, layoutLog, layoutStage, topOf, turns } from
  * @property {number} [lease] The ID of the lease, while it exists.
  */
 
-/** @param {import("../pane.js").DrawingProps<Revisions>} props */
+/** @param {import("../requests.js").RequestProps<Revisions & import("../requests.js").LogState>} props */
 export function Drawing(props) {
   const { state, frames, step } = props;
   const view = layout(props);

@@ -602,7 +602,7 @@ function Counter({ state, view, isMarked, say }) {
   const repeated = increments.filter(index => index >= first && index <= counted);
   const isWrong = repeated.length > 0;
 
-  function drawBar({ name, y, from, to, value, marked, bad }) {
+  function drawBar({ name, y, from, to, value, marked = false, bad = false }) {
     const middle = y + height / 2;
     const bar = { x: x(from), y, width: x(to + 1) - x(from), height, rx: 6 };
     const total = wide ? { x: view.hardStateX, y: middle + 7 } : { y: middle + 13 };

@@ -6,7 +6,7 @@
 // watcher, "index" or "response".
 
 import { html } from "../vendor/preact-htm.js";
-import { Arrow, Cross, classes, fit, sum, widthOf } from "../draw.js";
+import { Arrow, Cross, classes, descending, fit, sum, widthOf } from "../draw.js";
 import { thing } from "../motion.js";
 import { Tag } from "./board-parts.js";
 
@@ -469,7 +469,7 @@ function History({ store, spots, view, say }) {
 
   const margin = wide ? 22 : 0;
   const isMarked = slot => spots.marked.includes(`event ${slot.index}`);
-  const markedFirst = store.slots.toSorted((a, b) => isMarked(b) - isMarked(a));
+  const markedFirst = store.slots.toSorted(descending(isMarked));
   const places = layoutSlots(markedFirst, width - 2 * margin, wide);
 
   const y = wide ? 42 : 4;

@@ -14,9 +14,10 @@ const filesOf = store => store.nodes.filter(node => !node.dir);
 
 /** @param {import("../pane.js").DrawingProps<import("./v2.js").V2Frame>} props */
 export function Drawing(props) {
-  const { state, width, height, say } = props;
-  const view = layout(width, height);
+  const { state, width, say } = props;
+  const view = layout(width);
 
+  /** @type {Function} */
   let View = Expiries;
   if (isWrite(state)) View = Writes;
   else if (state.stores[0].clock) View = Lock;
@@ -29,7 +30,7 @@ export function Drawing(props) {
   `;
 }
 
-function layout(width, height) {
+function layout(width) {
   const wide = width >= 700;
   const left = wide ? 100 : 24;
   const room = width - left - 8;

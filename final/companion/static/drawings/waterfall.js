@@ -9,7 +9,8 @@
 // "upcoming", the "apply-queue" and the "last-hop". The labels about IDs belong to "row-list".
 
 import { html } from "../vendor/preact-htm.js";
-import { Arrow, Cross, Handle, Part, classes, fit, hue, range, sum, widthOf } from "../draw.js";
+import { Arrow, Cross, Handle, Part } from "../draw.js";
+import { ascending, classes, fit, hue, range, sum, widthOf } from "../draw.js";
 import { thing } from "../motion.js";
 import { Box, boxAt } from "../requests.js";
 import * as Server from "../server.js";
@@ -148,7 +149,7 @@ function layoutColumns({ hops, at }, room, isMarked, say) {
   };
   let spare = room - hops.length * minPitch;
 
-  for (const i of range(0, hops.length).sort((a, b) => rank(a) - rank(b))) {
+  for (const i of range(0, hops.length).sort(ascending(rank))) {
     const label = say(hops[i].step);
     const pitch = widthOf(label) + 12;
     if (pitch - minPitch > spare) break;

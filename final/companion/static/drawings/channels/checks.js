@@ -16,6 +16,7 @@ export function Checks(props) {
   const { steps, reached } = state.details;
   const shared = { ...props, view: layout(props) };
 
+  /** @type {Function} */
   let Below = Requests;
   if (steps.includes("save")) Below = Disk;
   else if (steps[reached] === "writer") Below = Streams;
@@ -150,7 +151,7 @@ function Exchange({ state, history, view, step, width, wide, say }) {
       look="strong"
       text="${wide ? say("handles", state.to.id) : ""}${state.details.title}"
     />
-    <g ...${thing(`trail ${step}`, { grows: !running && "right" })}>
+    <g ...${thing(`trail ${step}`, { grows: running ? false : "right" })}>
       <path class="drawn" d="M${sender.x + radius} ${sender.y}H${x}" />
     </g>
     <g class="follower t0"><circle cx=${sender.x} cy=${sender.y} r=${radius} /></g>

@@ -66,16 +66,14 @@ function Log({ state, history, log, row, view, width, wide, isMarked, say }) {
       `;
     }
 
-    const motion = isLeader ? { grows: "right" } : { from: [point(x(index), leaderY)], turn: 1 };
+    const arrival = { from: [point(x(index), leaderY)], turn: 1 };
+    const motion = thing(`entry ${index} of ${log.name}`, isLeader ? { grows: "right" } : arrival);
     return html`
       ${highlight}
       ${!isLeader &&
       index > oldLength &&
       html`<${Arrow} points=${[start, point(x(index), y - edge)]} look=${hue(term)} />`}
-      <g
-        class="${index <= log.commit ? "committed" : "disk"} ${hue(term)}"
-        ...${thing(`entry ${index} of ${log.name}`, motion)}
-      >
+      <g class="${index <= log.commit ? "committed" : "disk"} ${hue(term)}" ...${motion}>
         <rect rx="5" ...${box} />
         <${Label} x=${x(index)} y=${wide ? y - 8 : y} look="mid strong" text="${index}/t${term}" />
         <${Label} x=${x(index)} y=${y + 10} look="mid entry-text" text=${wide && text} />

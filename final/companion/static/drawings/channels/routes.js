@@ -21,7 +21,7 @@ const channels = [
 ];
 
 export function Routes(props) {
-  const { state, messages, width, height, wide, say } = props;
+  const { state, messages, width, height, wide } = props;
   const view = layout(props);
   const dropped = messages.find(message => message.channel === "dropped");
   const rows = channels.map((channel, i) => ({ ...props, view, channel, y: view.rowY(i) }));

@@ -142,7 +142,7 @@ function Worker({ i, waiting, view, wide, isMarked, say }) {
 }
 
 // Host draws the member at one URL, with the messages that have reached it, in order of arrival.
-function Host({ state, history, host, box, isPicked, waiting, view, wide, isMarked, say }) {
+function Host({ state, history, host, box, isPicked, waiting, view, wide, isMarked }) {
   const x = box.x + box.width / 2;
   const door = point(box.x, box.y + box.height / 2);
   const line = [view.picker, door];

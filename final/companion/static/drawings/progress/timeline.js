@@ -3,7 +3,7 @@
 // Its own marks are "reads", "lease" and "heard".
 
 import { html } from "../../vendor/preact-htm.js";
-import { Arrow, Cross, classes, hue, pathThrough, range, widthOf } from "../../draw.js";
+import { Arrow, Cross, classes, descending, hue, pathThrough, range, widthOf } from "../../draw.js";
 import { thing } from "../../motion.js";
 import { Chip, Label, point } from "../channels/parts.js";
 import { headerOf, roleNames, sentSince } from "./parts.js";
@@ -198,7 +198,8 @@ function Flights({ flights, step, view, marks, say }) {
 
   // Where labels would overlap, the marked message wins, and then the newest one.
   const labels = [];
-  for (const flight of flights.toSorted((a, b) => isMarked(b) - isMarked(a) || b.sent - a.sent)) {
+  const newestFirst = flights.toSorted(descending(flight => flight.sent));
+  for (const flight of newestFirst.sort(descending(isMarked))) {
     const text = labelOf(flight, say);
     const half = widthOf(text) / 2 + 3;
     const { x, y } = placeOfLabel(flight, half, view);
