@@ -27,6 +27,12 @@ export const classes = (...names) => names.filter(Boolean).join(" ");
 
 export const sum = numbers => numbers.reduce((total, n) => total + n, 0);
 
+export const unique = values => [...new Set(values)];
+
+// clamp returns the value that is closest to the given one, and between low and high. If high is
+// less than low, it returns low.
+export const clamp = (value, low, high) => Math.max(low, Math.min(value, high));
+
 // ascending and descending return a comparison function that sorts items by a key. The key may be
 // a boolean, in which case false is less than true.
 export const ascending = keyOf => (a, b) => Number(keyOf(a)) - Number(keyOf(b));
@@ -75,7 +81,90 @@ export function pointerIn(element, event) {
   return distance / (element.currentCSSZoom ?? 1);
 }
 
+// ---------- Geometry ----------
+//
+// A box is the attributes of a <rect>: the x and y of its upper left corner, its width and height.
+
+export const point = (x, y) => ({ x, y });
+
+// vertical returns the two ends of a vertical line.
+export const vertical = (x, fromY, toY) => [point(x, fromY), point(x, toY)];
+
+// horizontal returns the two ends of a horizontal line.
+export const horizontal = (y, fromX, toX) => [point(fromX, y), point(toX, y)];
+
+// around returns the box with the given center and size.
+export function around(x, y, width, height) {
+  return { x: x - width / 2, y: y - height / 2, width, height };
+}
+
+export const centerOf = ({ x = 0, y = 0, width, height }) => point(x + width / 2, y + height / 2);
+
+// grown returns a box that is larger than the given one by a margin on each side.
+export function grown({ x = 0, y = 0, width, height }, margin) {
+  return { x: x - margin, y: y - margin, width: width + 2 * margin, height: height + 2 * margin };
+}
+
 // ---------- Small parts ----------
+
+/**
+ * Tile draws a box with a line of text in its middle.
+ *
+ * @param {object} props
+ * @param {number} [props.x] The left edge.
+ * @param {number} [props.y] The top edge.
+ * @param {number} props.width
+ * @param {number} props.height
+ * @param {number} [props.rx] The radius of the corners.
+ * @param {string} [props.text]
+ * @param {string} [props.look] The CSS class of the whole tile, such as "disk t1".
+ * @param {string} [props.outline] The CSS class of the box alone, such as "marked".
+ * @param {string} [props.font] The CSS class of the text alone, such as "strong".
+ * @param {number} [props.drop] How far the baseline of the text is below the middle.
+ * @param {object} [props.motion] A result of thing in motion.js.
+ * @param {unknown} [props.children] Further shapes, which move along with the tile.
+ */
+export function Tile(props) {
+  const { x, y, width, height, rx, text, look, outline, font, drop = 4.5 } = props;
+  const center = centerOf(props);
+
+  return html`
+    <g class=${look} ...${props.motion}>
+      <rect class=${outline} ...${{ x, y, width, height, rx }} />
+      ${text &&
+      html`<text x=${center.x} y=${center.y + drop} class=${classes("mid", font)}>${text}</text>`}
+      ${props.children}
+    </g>
+  `;
+}
+
+// Disc draws a circle around x, y with a line of text in its middle. It gets a second circle if
+// halo, the distance between the two, is set. The other props are as in Tile.
+export function Disc(props) {
+  const { x = 0, y = 0, r, halo, text, look, font = "strong", drop = 4.5 } = props;
+
+  return html`
+    <g class=${look} ...${props.motion}>
+      <circle cx=${x} cy=${y} r=${r} />
+      ${halo && html`<circle class="halo" cx=${x} cy=${y} r=${r + halo} />`}
+      <text x=${x} y=${y + drop} class=${classes("mid", font)}>${text}</text>
+      ${props.children}
+    </g>
+  `;
+}
+
+// NumberLine draws an axis at y from left to right, which is solid only between the x coordinates
+// from and to. Each of the ticks is {x, text, isFaint}, and is written at the top of the picture.
+export function NumberLine({ y, left, right, from, to, ticks }) {
+  const drawTick = ({ x, text, isFaint }) =>
+    html`<text x=${x} y="14" class="mid ${isFaint ? "faint" : "strong"}">${text}</text>`;
+
+  return html`
+    <path class="ahead" d="M${left} ${y}H${right}" />
+    <path class="drawn" d="M${from} ${y}H${to}" />
+    ${ticks.map(drawTick)}
+  `;
+}
 
 // Cross draws the red cross that flags a failure, centered on x, y.
 export function Cross({ x, y, r = 4.5 }) {
@@ -145,38 +234,12 @@ export function Part({ y, name, note, rule, width }) {
   `;
 }
 
-/**
- * @typedef {object} Field
- * @property {string[]} bytes The bytes in hexadecimal, such as ["0a", "04"].
- * @property {string} name
- * @property {string} [look] The CSS class of the box, such as "marked".
- */
-
-// Fields draws a row of boxes, one for each Field, with the names below. Each byte is pitch wide.
-export function Fields({ x, y, fields, pitch = 24 }) {
-  const padding = 3;
-  const gap = 3;
-  const widths = fields.map(field => field.bytes.length * pitch + 2 * padding);
-  const byteX = i => padding + (i + 0.5) * pitch;
-
-  return fields.map(({ bytes, name, look = "record" }, n) => {
-    const left = x + sum(widths.slice(0, n)) + n * gap;
-    return html`
-      <g transform="translate(${left} ${y})">
-        <rect class=${look} width=${widths[n]} height="30" rx="4" />
-        ${bytes.map((byte, i) => html`<text x=${byteX(i)} y="20" class="mid mono">${byte}</text>`)}
-        <text x=${widths[n] / 2} y="48" class="mid soft">${name}</text>
-      </g>
-    `;
-  });
-}
-
 // Handle draws the slider of a picture: a pill at x, y with a line down to bottom. Each of its
 // stops is an {x, step} pair, and dragging the pill calls go with the step of the nearest stop.
 // The arrow keys are handled by the page.
 export function Handle({ x, y, bottom, label, stops, width, step, go }) {
   const halfWidth = 22 + widthOf(label, 7.4, 14) / 2;
-  const center = Math.max(halfWidth, Math.min(x, width - halfWidth)); // Stay inside the picture.
+  const center = clamp(x, halfWidth, width - halfWidth); // Stay inside the picture.
   const pill = { x: center - halfWidth, y: y - 14, width: 2 * halfWidth, height: 28, rx: 14 };
 
   function drag(event) {
@@ -215,13 +278,13 @@ export function Handle({ x, y, bottom, label, stops, width, step, go }) {
 
 // Steps draws a line with a tick for each frame, and a handle labeled with the current frame's
 // state.step.
-export function Steps({ frames, step, left, width, say, go }) {
+export function Steps({ states, step, left, width, say, go }) {
   const y = 15;
   const margin = 56;
-  const spacing = (width - left - 2 * margin) / (frames.length - 1);
-  const stops = frames.map((_, i) => ({ step: i, x: left + margin + i * spacing }));
+  const spacing = (width - left - 2 * margin) / (states.length - 1);
+  const stops = states.map((_, i) => ({ step: i, x: left + margin + i * spacing }));
   const ticks = stops.map(stop => `M${stop.x} ${y - 4}v8`).join("");
-  const handle = { x: stops[step].x, y, bottom: y, label: frames[step].state.step };
+  const handle = { x: stops[step].x, y, bottom: y, label: states[step].step };
 
   return html`
     <${Part} y=${y + 5} name=${say("step")} />

@@ -2,7 +2,7 @@
 // travels in a loop, out along the top row and back along the bottom row. On a narrow screen it
 // travels down a single column.
 
-import { range } from "./draw.js";
+import { point, range } from "./draw.js";
 
 /**
  * @typedef {{x: number, y: number}} Point
@@ -21,8 +21,6 @@ import { range } from "./draw.js";
  *
  * @typedef {ReturnType<typeof box>} Box
  */
-
-const point = (x, y) => ({ x, y });
 
 // box returns a rectangle, given the middle of its left edge. Its x and y are its center.
 function box(left, y, width, height) {

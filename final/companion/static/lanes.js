@@ -1,7 +1,7 @@
 // This module draws the time strip, in which each node has a lane.
 
 import { html, useMemo } from "./vendor/preact-htm.js";
-import { Cross, classes, fit, hue } from "./draw.js";
+import { Cross, clamp, classes, fit, hue } from "./draw.js";
 
 const lanesMargin = { left: 30, top: 32, right: 8, bottom: 8 };
 const laneLooks = { leader: "leads", candidate: "asks", "pre-candidate": "asks", down: "off" };
@@ -24,7 +24,7 @@ export function placeOf(time, { from, to, width }) {
 // timeAt returns the time that Lanes draws at x. It is the inverse of placeOf.
 export function timeAt(x, { from, to, width }) {
   const fraction = (x - lanesMargin.left) / axisLength(width);
-  return from + Math.min(1, Math.max(0, fraction)) * (to - from);
+  return from + clamp(fraction, 0, 1) * (to - from);
 }
 
 /**

@@ -1,7 +1,7 @@
 // This module draws the logs of several nodes, aligned by index.
 
 import { html } from "./vendor/preact-htm.js";
-import { Cross, Drum, classes, fit, hue, pressable, range } from "./draw.js";
+import { Cross, Drum, clamp, classes, fit, hue, range } from "./draw.js";
 import { thing } from "./motion.js";
 
 /**
@@ -26,7 +26,6 @@ import { thing } from "./motion.js";
  * @property {number} term
  * @property {"memory"|"disk"|"committed"} state
  * @property {string} [text]
- * @property {string} [label] The accessible name.
  * @property {string} [plain] A text to show instead of both the term and the text.
  * @property {object} [motion] Options for motion.js. By default, a new entry grows in its place.
  */
@@ -56,10 +55,9 @@ export const tickWidth = 12;
  * @param {{index: number, rows?: number[]}} [props.marked] The index to highlight, by default in
  *   every row.
  * @param {LogEntry[]} [props.termsOf] A log whose terms label the ticks.
- * @param {Function} [props.onEntry] Called with the entry that was pressed, and the event.
  */
 export function Logs(props) {
-  const { rows, corner, marked, termsOf, onEntry } = props;
+  const { rows, corner, marked, termsOf } = props;
   const grid = layoutLogs(props);
 
   return html`
@@ -71,7 +69,7 @@ export function Logs(props) {
         ? html`<${TickTerms} entries=${termsOf} grid=${grid} />`
         : html`<${FirstTickIndex} grid=${grid} />`}
       <${BoxIndexes} grid=${grid} markedIndex=${marked?.index} />
-      ${rows.map((row, i) => html`<${Log} y=${grid.rowY(i)} ...${{ row, grid, onEntry }} />`)}
+      ${rows.map((row, i) => html`<${Log} y=${grid.rowY(i)} ...${{ row, grid }} />`)}
     </g>
   `;
 }
@@ -123,7 +121,7 @@ export function layoutLogs(props) {
     boxCenter: index => x(index) + boxWidth / 2,
     halfGap: index => (isTick(index) ? 2.5 : 5), // Half of the space between two entries.
     boxWidth,
-    boxHeight: Math.min(36, Math.max(15, rowHeight - 10)),
+    boxHeight: clamp(rowHeight - 10, 15, 36),
     rowHeight,
     rowY: i => logsHeadingHeight + (i + 0.5) * rowHeight,
   };
@@ -192,7 +190,7 @@ function BoxIndexes({ grid, markedIndex }) {
 }
 
 // Log draws one row: the name, the entries, the commit bar, and the matchIndex underline.
-function Log({ row, y, grid, onEntry }) {
+function Log({ row, y, grid }) {
   const note = grid.rowHeight >= 36 && row.note;
   const nameLook = row.down ? "faint" : "strong";
   const noteLook = row.down ? "bad" : "soft";
@@ -218,7 +216,7 @@ function Log({ row, y, grid, onEntry }) {
         entryName(row.id ?? row.name, entry),
         entry.motion ?? { grows: "right" },
       );
-      return html`<g key=${index} ...${motion}><${Entry} ...${{ entry, grid, onEntry }} /></g>`;
+      return html`<g key=${index} ...${motion}><${Entry} ...${{ entry, grid }} /></g>`;
     }
     if (grid.isTick(index) || index <= compacted) return null;
     return html`<circle key=${-index} cx=${grid.boxCenter(index)} r="1" class="thin" />`;
@@ -248,7 +246,7 @@ function Snapshot({ row, last, grid }) {
 }
 
 // Entry draws a log entry as a tick, as a box with a plain label, or as a box with term and text.
-function Entry({ entry, grid, onEntry }) {
+function Entry({ entry, grid }) {
   const x = grid.x(entry.index);
   const look = `${entry.state} ${hue(entry.term)}`;
   if (grid.isTick(entry.index)) {
@@ -274,9 +272,8 @@ function Entry({ entry, grid, onEntry }) {
   const besideTerm = fit(text, width - 14 - 8 * term.length);
   const isStacked = besideTerm !== text && height >= 26;
   const isAlone = besideTerm !== text && !isStacked && fit(text, width - 2) === text;
-  const onPress = entry.term && onEntry && (event => onEntry(entry, event));
   return html`
-    <g class=${look} ...${pressable(entry.label, onPress)}>
+    <g class=${look}>
       ${box}
       ${!isAlone && html`<text x=${x + 6} y=${isStacked ? -2 : 5} class="strong">${term}</text>`}
       ${isStacked || isAlone

@@ -23,6 +23,8 @@ import { inWords } from "./raftrun.js";
  * @property {State} state The state of the current frame.
  * @property {{name: string, sentence: string, state: State}[]} frames See lang.Frame.
  * @property {number} step The position of the current frame in frames.
+ * @property {State[]} states The state of each frame.
+ * @property {State[]} past The states up to and including the current one.
  * @property {number} width In pixels.
  * @property {number} height In pixels.
  * @property {string} [mark] What the walk's cue wants highlighted. It may be empty.
@@ -138,6 +140,8 @@ function Choices(props) {
 // Frame draws the current frame with the scene's Drawing.
 function Frame({ run, step, cue, say, on }) {
   const { sentence, state } = run.steps[step];
+  const states = run.steps.map(frame => frame.state);
+  const scene = { frames: run.steps, states, past: states.slice(0, step + 1), state, step };
   const mark = cue?.dataset.mark;
   const go = to => on.go(to, false, true);
 
@@ -149,7 +153,7 @@ function Frame({ run, step, cue, say, on }) {
       data-drawing=${run.drawing}
       ...${{ width, height }}
     >
-      <${run.Drawing} frames=${run.steps} ...${{ state, step, width, height, mark, say, go }} />
+      <${run.Drawing} ...${scene} ...${{ width, height, mark, say, go }} />
     </svg>
   `;
   return html`<${Sized} class="stage">${draw}<//>`;

@@ -2,7 +2,7 @@
 // the legend, and the time strip. Each takes the props of Pane. The picture is in raftstage.js.
 
 import { html } from "./vendor/preact-htm.js";
-import { Cross, Icon, Sized, classes, pointerIn, range } from "./draw.js";
+import { Cross, Icon, Sized, classes, pointerIn, range, unique } from "./draw.js";
 import { Lanes, lanesHeight, placeOf, timeAt } from "./lanes.js";
 import { actsOf, deposedAt, inWords, nameOf } from "./raftrun.js";
 import { viewOf } from "./raftstage.js";
@@ -36,7 +36,7 @@ const option = (value, text) => html`<option value=${value}>${text}</option>`;
 // sceneOptions lists the scenes, grouped by topic. The current scene is always among the options.
 function sceneOptions(current, scenes, isPlayground, say) {
   const isUnlisted = current && !scenes.some(scene => scene.name === current);
-  const topics = [...new Set(scenes.map(scene => scene.topic))];
+  const topics = unique(scenes.map(scene => scene.topic));
 
   function drawGroup(topic) {
     const members = scenes.filter(scene => scene.topic === topic);

@@ -3,7 +3,7 @@
 //
 // A recording identifies nodes by IDs, which start at 1. The ring uses positions, which start at 0.
 
-import { ascending } from "./draw.js";
+import { ascending, unique } from "./draw.js";
 import { entryName } from "./logs.js";
 import { sidesOf } from "./walls.js";
 
@@ -134,7 +134,7 @@ export function electionsAt(run, step) {
 
     const received = replies.filter(reply => reply.ended <= step && !reply.lost);
     received.sort(ascending(message => message.ended));
-    const votersOf = messages => [...new Set(messages.map(message => message.from))];
+    const votersOf = messages => unique(messages.map(message => message.from));
     const isGranted = reply => !reply.refusal && (isPreVote || reply.term === term);
     const yes = [candidate, ...votersOf(received.filter(isGranted))];
     const no = votersOf(received.filter(m => m.refusal && !yes.includes(m.from)));

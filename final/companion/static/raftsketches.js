@@ -2,7 +2,7 @@
 // cluster, or Multi-Paxos. Each labels those parts as a sketch. See views in raftstage.js.
 
 import { html } from "./vendor/preact-htm.js";
-import { Arrow, Cross, ascending, classes, range } from "./draw.js";
+import { Arrow, Cross, Disc, ascending, classes, range } from "./draw.js";
 import { Logs, entryName, layoutLogs } from "./logs.js";
 import { logsAt, majorityOf, nameOf } from "./raftrun.js";
 
@@ -34,10 +34,13 @@ export function Machines({ name, width, height, say }) {
 
   const drawMachine = (value, i) => html`
     <g transform="translate(${left + i * pitch} ${top})">
-      <g class=${down.includes(i) ? "down" : "follower t0"}>
-        <circle r=${r} />
-        <text y="6" class="mid headline">${disks ? `m${i + 1}` : `x=${value}`}</text>
-      </g>
+      <${Disc}
+        look=${down.includes(i) ? "down" : "follower t0"}
+        r=${r}
+        text=${disks ? `m${i + 1}` : `x=${value}`}
+        font="headline"
+        drop=${6}
+      />
       ${down.includes(i) && html`<${Cross} x=${0.74 * r} y=${-0.74 * r} r=${8} />`}
       ${disks && html`<text y=${r + 28} class="mid strong large">${say(value)}</text>`}
       ${i > 0 && html`<path class="drawn" d="M${-r} 0H${r - pitch}" />`}

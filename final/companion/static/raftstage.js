@@ -2,7 +2,7 @@
 // votes, the logs, and the state that each node has reached by applying its log.
 
 import { html } from "./vendor/preact-htm.js";
-import { Sized, classes, fit, hue, range } from "./draw.js";
+import { Sized, Tile, clamp, classes, fit, hue, range } from "./draw.js";
 import { Logs, layoutLogs, logsHeadingHeight } from "./logs.js";
 import { thing } from "./motion.js";
 import { Failover, Leases, PreVote, Terms } from "./raftpanels.js";
@@ -314,14 +314,9 @@ function Votes({ elections, count, majority = majorityOf(count), width, height, 
 
     function drawBallot(voter, slot, look, symbol) {
       const from = `node ${nameOf(candidate)}`;
-      return html`
-        <g class=${look} ...${thing(`vote of ${voter} for ${candidate} in ${term}`, { from })}>
-          <rect ...${slot} />
-          <text x=${slot.x + slot.width / 2} y=${baseline} class="mid strong">
-            ${nameOf(voter)}${slot.width > 38 && symbol}
-          </text>
-        </g>
-      `;
+      const motion = thing(`vote of ${voter} for ${candidate} in ${term}`, { from });
+      const text = nameOf(voter) + (slot.width > 38 ? symbol : "");
+      return html`<${Tile} font="strong" drop=${5} ...${slot} ...${{ look, text, motion }} />`;
     }
 
     return html`
@@ -371,7 +366,7 @@ function layoutColumns({ run, rows, marked, width }) {
   const marksOldEntry = rows.some(row => row.entries.at(-1)?.index > marked?.index + 1);
   const yieldsToRemarks = marked?.index > 2 || !rows.some(row => row.state);
   const givesWay = width < 480 && (marksOldEntry || (hasRemarks && yieldsToRemarks));
-  const wanted = Math.min(120, Math.max(52, 7 * run.longestState + 12));
+  const wanted = clamp(7 * run.longestState + 12, 52, 120);
   const stateWidth = run.hasClient && !givesWay ? wanted : 0;
   const room = width - left - stateWidth - 10;
 
@@ -379,7 +374,7 @@ function layoutColumns({ run, rows, marked, width }) {
   // columns that are still empty give way to the remarks.
   const remarksWidth = 170;
   const narrowest = run.longestState > "x=small".length ? 76 : 66;
-  const widest = Math.max(narrowest, Math.min(100, (room - remarksWidth) / (run.longest || 1)));
+  const widest = clamp((room - remarksWidth) / (run.longest || 1), narrowest, 100);
   const maxColumns = Math.max(2, Math.floor(room / widest));
   return {
     logs: { left, narrowest, widest, width: left + room, atLeast: hasRemarks ? 2 : maxColumns },

@@ -2,7 +2,7 @@
 // and the log that the requests go through. See the type film in ch07-server/demo/picture.go.
 
 import { html } from "./vendor/preact-htm.js";
-import { Arrow, Cross, classes, hue, widthOf } from "./draw.js";
+import { Arrow, Cross, around, classes, horizontal, hue, widthOf } from "./draw.js";
 import { thing } from "./motion.js";
 
 /**
@@ -48,6 +48,9 @@ export function layoutStage({ state, step, width, height, mark, say }, defaultMa
     x: share => margin + share * (width - 2 * margin),
     y: share => top + share * (height - top),
 
+    // bypass returns the ends of an Exchange that enters and leaves the picture at y.
+    bypass: y => ({ to: sidePoint(margin, y), from: sidePoint(width - margin, y) }),
+
     // glow returns the CSS class for the Glow around a part of the picture, if it should have one.
     glow: name => (state.wrong === name ? "harmed" : marks.includes(name) && "marked"),
   };
@@ -61,9 +64,7 @@ export function boxAt(x, y, text) {
 }
 
 // rectOf returns the attributes of the <rect> for a box that is centered on x, y.
-function rectOf({ x, y, width, height }) {
-  return { x: x - width / 2, y: y - height / 2, width, height };
-}
+const rectOf = ({ x, y, width, height }) => around(x, y, width, height);
 
 export const topOf = box => ({ x: box.x, y: box.y - box.height / 2 });
 export const bottomOf = box => ({ x: box.x, y: box.y + box.height / 2 });
@@ -72,7 +73,7 @@ export const bottomOf = box => ({ x: box.x, y: box.y + box.height / 2 });
 export function Glow({ glow, x, y, width, height, rx = 5 }) {
   if (!glow) return null;
 
-  const area = rectOf({ x, y, width: width + 10, height: height + 10 });
+  const area = around(x, y, width + 10, height + 10);
   return html`
     <rect class=${glow} ...${area} rx=${rx + 4} />
     ${glow === "harmed" && html`<${Cross} x=${area.x + area.width} y=${area.y} />`}
@@ -160,6 +161,9 @@ export function Exchange({ state, view, to, from = to }) {
   `;
 }
 
+// sidePoint returns a point that the arrows of an Exchange reach from the side.
+export const sidePoint = (x, y) => ({ x, y, isSide: true });
+
 function Request({ box, to, view }) {
   const hasArrow = view.wide && to;
   const motion = thing(`request ${view.step}`, { grows: "right" });
@@ -213,15 +217,10 @@ function routeTo(point, edgeX, offset) {
 // ---------- The log ----------
 
 // entriesOf returns an entry for each request that has made the log longer, with its frame's step.
-export function entriesOf(frames) {
-  return frames
-    .map(({ state }, step) => ({
-      index: state.index,
-      term: state.term,
-      label: state.request,
-      step,
-    }))
-    .filter(({ index, step }) => step > 0 && index > frames[step - 1].state.index);
+export function entriesOf(states) {
+  return states
+    .map(({ index, term, request }, step) => ({ index, term, label: request, step }))
+    .filter(({ index, step }) => step > 0 && index > states[step - 1].index);
 }
 
 // layoutLog returns a box for each of the entries that fit into a row at y. The row ends no earlier
@@ -253,13 +252,7 @@ export function Log({ boxes, current, view }) {
     const glow = view.glow("log") || (box === current && view.glow("entry"));
     const look = box.isMuted ? "value" : `committed ${hue(box.term)}`;
     const showsTerm = box.width > 40 && box.term !== boxes[i - 1]?.term;
-    const from =
-      box === current
-        ? [
-            { x: 50, y: arrowY },
-            { x: box.x, y: arrowY },
-          ]
-        : undefined;
+    const from = box === current ? horizontal(arrowY, 50, box.x) : undefined;
     const motion = thing(`entry ${box.index}`, { from, grows: "right" });
 
     return html`

@@ -1,8 +1,8 @@
 // This module draws the nodes of a cluster in a ring, with the messages between them.
 
 import { html } from "./vendor/preact-htm.js";
-import { Cross, Drum } from "./draw.js";
-import { ascending, classes, hue, pathThrough, pressable, range, widthOf } from "./draw.js";
+import { Cross, Disc, Drum } from "./draw.js";
+import { around, ascending, classes, hue, pathThrough, pressable, range, widthOf } from "./draw.js";
 import { thing } from "./motion.js";
 import { distanceToWall, layoutWalls, separates, sidesOf } from "./walls.js";
 
@@ -211,13 +211,18 @@ function Node({ node, x, y, r, onPress }) {
     <g transform="translate(${x} ${y})" data-node=${node.name} ...${pressable(node.label, onPress)}>
       ${node.marked && html`<circle r=${r + 10} class="marked" />`}
       <${Anchor} name=${name} />
-      <g class="${shape} ${hue(node.term)}" ...${campaign}>
-        <circle r=${r} />
-        ${shape === "leader" && html`<circle r=${r + 4.5} class="halo" />`}
-        <text y="-1" class="mid strong large">${node.name}</text>
+      <${Disc}
+        look="${shape} ${hue(node.term)}"
+        r=${r}
+        halo=${shape === "leader" && 4.5}
+        text=${node.name}
+        font="strong large"
+        drop=${-1}
+        motion=${campaign}
+      >
         ${" "}
         <text y="15" class="mid node-term">t${node.term}</text>
-      </g>
+      <//>
       ${node.timer > 0 && html`<${Timer} r=${r + 5.5} remaining=${node.timer} />`}
       ${shape === "down" && html`<${Cross} x=${corner} y=${-corner} />`}
     </g>
@@ -241,7 +246,7 @@ function placeTag({ x, y, r }, height) {
 function Tag({ node, x, y, halfWidth }) {
   return html`
     <g class="${node.tag.state} ${hue(node.term)}" data-tag=${node.name}>
-      <rect x=${x - halfWidth} y=${y - 9} width=${2 * halfWidth} height="18" rx="9" />
+      <rect ...${around(x, y, 2 * halfWidth, 18)} rx="9" />
       <text x=${x} y=${y + 4.5} class="mid">${node.tag.text}</text>
     </g>
   `;
@@ -337,11 +342,11 @@ export function Heart() {
 function Load({ text, look = "memory", halfWidth }) {
   if (look === "heartbeat") return html`<${Heart} />`;
 
-  const size = { width: 2 * halfWidth, height: 2 * loadHalfHeight };
+  const box = around(0, 0, 2 * halfWidth, 2 * loadHalfHeight);
   const isSnapshot = look === "snapshot";
   return html`
     <g class="load ${look}">
-      <rect x=${-halfWidth} y=${-loadHalfHeight} ...${size} rx=${look === "ballot" ? 10 : 4} />
+      <rect ...${box} rx=${look === "ballot" ? 10 : 4} />
       ${isSnapshot && html`<${Drum} x=${11 - halfWidth} y=${0} />`}
       <text x=${isSnapshot ? 9 : 0} y="4.5" class="mid strong">${text}</text>
     </g>

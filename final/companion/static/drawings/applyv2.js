@@ -4,7 +4,7 @@
 // The marks are the path of a key, "expiry", "now", "revision", and those of requests.js.
 
 import { html } from "../vendor/preact-htm.js";
-import { ascending } from "../draw.js";
+import { ascending, unique } from "../draw.js";
 import { thing } from "../motion.js";
 import { Box, Exchange, Label, Log, Store } from "../requests.js";
 import { boxAt, entriesOf, layoutLog, layoutStage, topOf, turns } from "../requests.js";
@@ -23,9 +23,8 @@ const pathsIn = state => Object.keys(state).filter(name => name.startsWith("/"))
 
 /** @param {import("../requests.js").RequestProps<AppliedV2 & import("../requests.js").LogState>} props */
 export function Drawing(props) {
-  const { state, frames, step } = props;
+  const { state, past, step } = props;
   const view = layout(props);
-  const past = frames.slice(0, step + 1).map(frame => frame.state);
   const current = view.boxes.find(box => box.step === step);
 
   return html`
@@ -45,9 +44,9 @@ export function Drawing(props) {
 
 // layout gives a row to every key that ever exists, so that no key changes its place.
 function layout(props) {
-  const { state, frames } = props;
+  const { state, states } = props;
   const stage = layoutStage(props, "entry");
-  const paths = [...new Set(frames.flatMap(frame => pathsIn(frame.state)))];
+  const paths = unique(states.flatMap(pathsIn));
   const topDirectory = path => path.split("/")[1];
   paths.sort(ascending(topDirectory));
 
@@ -67,7 +66,7 @@ function layout(props) {
     return { path, leaves, children, depth, x: stage.x(columns[depth]), y };
   }
 
-  const boxes = layoutLog(entriesOf(frames), state.index, stage.y(0.02) + 30, stage);
+  const boxes = layoutLog(entriesOf(states), state.index, stage.y(0.02) + 30, stage);
   return { ...stage, boxes, rowY, root: nodeAt("", 0) };
 }
 

@@ -6,7 +6,7 @@
 // A mark is the name of a row, or "meta" for the consistent index in the file.
 
 import { html } from "../vendor/preact-htm.js";
-import { Cross, Part, Steps, classes } from "../draw.js";
+import { Cross, Part, Steps, Tile, classes, unique } from "../draw.js";
 import { thing } from "../motion.js";
 
 /**
@@ -31,8 +31,8 @@ const looks = { read: "value", buffer: "memory", batch: "memory", file: "disk", 
 const rowNames = Object.keys(looks);
 
 /** @param {import("../pane.js").DrawingProps<BatchFrame>} props */
-export function Drawing({ state, frames, step, width, height, mark, say, go }) {
-  const view = layout(frames, mark, width, height);
+export function Drawing({ state, states, step, width, height, mark, say, go }) {
+  const view = layout(states, mark, width, height);
   const places = {
     read: { records: state.read },
     buffer: { records: state.buffer },
@@ -44,7 +44,7 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
   const shared = { state, view, say };
 
   return html`
-    <${Steps} left=${view.left} ...${{ frames, step, width, say, go }} />
+    <${Steps} left=${view.left} ...${{ states, step, width, say, go }} />
     ${rows.map(row => html`<${Tray} row=${row} marked=${row === mark} view=${view} />`)}
     ${mark === "meta" && html`<${MarkedIndex} view=${view} />`}
     ${view.roomy && html`<${BucketNames} ...${shared} />`}
@@ -55,7 +55,7 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
   `;
 }
 
-function layout(frames, mark, width, height) {
+function layout(states, mark, width, height) {
   const wide = width >= 600;
   const roomy = wide && height >= 330;
   const left = wide ? 150 : 68;
@@ -63,8 +63,8 @@ function layout(frames, mark, width, height) {
   const top = roomy ? 68 : 36;
 
   // Collect the revisions of all frames, so that each keeps its column throughout the scene.
-  const revsOf = ({ state }) => Object.keys({ ...state.buffer, ...state.file.records });
-  const revs = [...new Set(frames.flatMap(revsOf))].sort();
+  const revsOf = state => Object.keys({ ...state.buffer, ...state.file.records });
+  const revs = unique(states.flatMap(revsOf)).sort();
   const columnWidth = (right - left) / revs.length;
   const rowHeight = Math.min((height - top) / rowNames.length, 110);
 
@@ -176,16 +176,11 @@ function Row({ row, place, state, view, say }) {
 }
 
 function ConsistentIndex({ row, index, view }) {
-  const { indexX: x, boxHeight: height } = view;
-  const y = view.rowY(row);
-  const width = 150;
+  const height = view.boxHeight;
+  const box = { x: view.indexX, y: view.rowY(row) - height / 2, width: 150, height, rx: 6 };
+  const text = `consistent index ${index}`;
   const motion = thing(`${row} index`, row === "batch" ? { to: "file index" } : {});
-  return html`
-    <g class="${looks[row]} t0" ...${motion}>
-      <rect x=${x} y=${y - height / 2} width=${width} height=${height} rx="6" />
-      <text x=${x + width / 2} y=${y + 5} class="mid">consistent index ${index}</text>
-    </g>
-  `;
+  return html`<${Tile} look="${looks[row]} t0" drop=${5} ...${box} ...${{ text, motion }} />`;
 }
 
 // Record draws one box. It is red if a record that was removed earlier has come back.

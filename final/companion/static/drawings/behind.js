@@ -4,7 +4,7 @@
 // The marks are "snapshot", "kept" and "database".
 
 import { html } from "../vendor/preact-htm.js";
-import { Arrow, Cross, Drum, range } from "../draw.js";
+import { Arrow, Cross, Drum, range, vertical } from "../draw.js";
 import { thing } from "../motion.js";
 import { Box, Label, layoutStage } from "../requests.js";
 
@@ -113,7 +113,7 @@ function Follower({ state: { first, follower, leader, installed }, view }) {
   const caption = html`<text x="6" y=${y + half + 24} class="strong">m3</text>`;
 
   if (installed) {
-    const points = [leaderY + half + 10, y - half - 8].map(y => ({ x: all.x, y }));
+    const points = vertical(all.x, leaderY + half + 10, y - half - 8);
     const motion = thing("database", { from: [points[0]], turn: 1 });
     return html`
       ${caption}

@@ -2,6 +2,7 @@
 // each read is a bar below the keys that it finds. A mark names a key.
 
 import { html } from "../vendor/preact-htm.js";
+import { unique } from "../draw.js";
 import { thing } from "../motion.js";
 import { Tag } from "./board-parts.js";
 
@@ -34,7 +35,7 @@ export function Interval({ state, frames, step, width, height, mark, say }) {
 function layout(reads, width, height) {
   const { keys } = reads[0].state;
   const ends = reads.flatMap(({ state }) => [state.key, state.end]).filter(Boolean);
-  const names = [...new Set([...keys, ...ends])].sort();
+  const names = unique([...keys, ...ends]).sort();
 
   const centers = {};
   let length = 0;

@@ -2,14 +2,7 @@
 // passes any further attributes, such as those of a thing that moves, on to its outermost element.
 
 import { html } from "../vendor/preact-htm.js";
-import { classes, widthOf } from "../draw.js";
-
-export const clamp = (value, low, high) => Math.max(low, Math.min(value, high));
-
-// around returns the attributes of a rectangle with the given center and size.
-export function around(x, y, width, height) {
-  return { x: x - width / 2, y: y - height / 2, width, height };
-}
+import { Tile, around, classes, widthOf } from "../draw.js";
 
 // Bead draws a change with its revision. An event of v2 has no revision, and is square instead.
 export function Bead({ change, x, y, r, marked, square, children, ...attributes }) {
@@ -26,10 +19,13 @@ export function Bead({ change, x, y, r, marked, square, children, ...attributes 
     <g ...${attributes}>
       <rect class=${marked ? "marked" : "reach"} ...${halo} rx=${corner + 0.4 * r} />
       ${change.missed && html`<rect class="broken" ...${halo} rx=${1.4 * r} />`}
-      <g class="${look} t0">
-        <rect ...${around(x, y, width, 2 * r)} rx=${corner} />
-        <text x=${x} y=${y + 4.5} class="mid strong">${text}</text>
-      </g>
+      <${Tile}
+        look="${look} t0"
+        text=${text}
+        font="strong"
+        rx=${corner}
+        ...${around(x, y, width, 2 * r)}
+      />
       ${children}
     </g>
   `;

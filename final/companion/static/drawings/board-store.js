@@ -2,12 +2,10 @@
 // each of its lives is a capsule. A plain store has no history, so its rows hold only a value.
 
 import { html } from "../vendor/preact-htm.js";
-import { Arrow, classes, widthOf } from "../draw.js";
-import { Bead, Tag, around, clamp, tagSize } from "./board-parts.js";
+import { Arrow, Tile, around, clamp, classes, unique, widthOf } from "../draw.js";
+import { Bead, Tag, tagSize } from "./board-parts.js";
 
 export const idOf = change => `${change.key} ${change.revision}`;
-
-const unique = values => [...new Set(values)];
 
 // survey returns the changes, keys and revisions that occur in any of the given states of a store.
 export function survey(states) {
@@ -117,10 +115,16 @@ function Values({ store, past, arrival, i, grid, view }) {
     const isNew = past.length > 0 && past.at(-1).values[key] !== value;
     const marked = isNew || view.marks.includes(`${key} value`);
     return html`
-      <g class=${classes(isOld && "gone")} ...${view.moving(`${key} = ${value}`, arrival)}>
-        <rect class=${marked ? "marked" : "thing"} ...${around(x, y, width, height)} rx="6" />
-        <text x=${x} y=${y + 6} class="mid headline">${value}</text>
-      </g>
+      <${Tile}
+        look=${isOld && "gone"}
+        outline=${marked ? "marked" : "thing"}
+        text=${value}
+        font="headline"
+        rx="6"
+        drop=${6}
+        motion=${view.moving(`${key} = ${value}`, arrival)}
+        ...${around(x, y, width, height)}
+      />
       ${isOld &&
       html`<text x=${x} y=${y + height / 2 + 18} class="mid soft"
         >${view.say("overwritten")}</text

@@ -7,10 +7,10 @@
 // frame has written or delivered are highlighted.
 
 import { html } from "../vendor/preact-htm.js";
-import { Arrow, Cross, classes, fit, hue, sum, widthOf } from "../draw.js";
+import { Arrow, Cross, centerOf, clamp, classes, fit, hue, sum, widthOf } from "../draw.js";
 import { thing } from "../motion.js";
 import { Interval } from "./board-interval.js";
-import { Bead, Tag, clamp, tagSize } from "./board-parts.js";
+import { Bead, Tag, tagSize } from "./board-parts.js";
 import { Store, idOf, survey } from "./board-store.js";
 
 /**
@@ -24,12 +24,12 @@ export function Drawing(props) {
   return html`<${props.state.stores ? Board : Interval} ...${props} />`;
 }
 
-function Board({ state, frames, step, width, height, mark, say }) {
+function Board({ state, states, step, width, height, mark, say }) {
   // A scene has several parts, each with a board of its own. Nothing moves from one to the next.
-  const ofThisPart = list => list.map(frame => frame.state).filter(s => s.name === state.name);
-  const earlier = ofThisPart(frames.slice(0, step));
+  const ofThisPart = list => list.filter(board => board.name === state.name);
+  const earlier = ofThisPart(states.slice(0, step));
   const view = {
-    ...layout(ofThisPart(frames), width, height),
+    ...layout(ofThisPart(states), width, height),
     earlier,
     say,
     marks: mark ? mark.split(", ") : [],
@@ -85,7 +85,7 @@ function layout(boards, width, height) {
   };
 }
 
-const middleOf = box => box.x + box.width / 2;
+const middleOf = box => centerOf(box).x;
 const within = (box, x) => clamp(x, box.x + 18, box.x + box.width - 18);
 
 // ---------- The clients and the log ----------
@@ -173,8 +173,7 @@ function Log({ entries, view }) {
     const entry = entries[i];
     if (!entry) return html`<rect class="slot" ...${box} />`;
 
-    const x = middleOf(box);
-    const y = box.y + box.height / 2;
+    const { x, y } = centerOf(box);
     const motion = view.moving(`entry ${i}`, { grows: "right", turn: -1 });
     return html`
       <g class="committed ${hue(entry.term)}" ...${motion}>

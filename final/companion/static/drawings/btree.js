@@ -3,7 +3,7 @@
 // frame compares how many pages were written. Pressing a bar goes to its frame.
 
 import { html } from "../vendor/preact-htm.js";
-import { Part, pressable, sum } from "../draw.js";
+import { Part, Tile, around, pressable, sum } from "../draw.js";
 import { thing } from "../motion.js";
 
 /**
@@ -88,16 +88,12 @@ function LevelNames({ state, view, say }) {
 function InnerPage({ page, x, level, step, view, say }) {
   const { boxWidth: width, boxHeight: height } = view;
   const y = view.levelY(level);
-  const box = { x: x - width / 2, y: y - height / 2, width, height, rx: 4 };
+  const box = { ...around(x, y, width, height), rx: 4 };
   if (!page.writes) return html`<rect class="behind" ...${box} />`;
 
-  const label = view.wide ? say("writes", page.writes) : `${page.writes}×`;
-  return html`
-    <g ...${thing(`page ${step} ${level} ${x}`, { grows: "up", turn: 4 - level })}>
-      <rect class="marked" ...${box} />
-      <text x=${x} y=${y + 4.5} class="mid">${label}</text>
-    </g>
-  `;
+  const text = view.wide ? say("writes", page.writes) : `${page.writes}×`;
+  const motion = thing(`page ${step} ${level} ${x}`, { grows: "up", turn: 4 - level });
+  return html`<${Tile} outline="marked" ...${box} ...${{ text, motion }} />`;
 }
 
 // Branch draws a branch of the lower level, and the block of its leaves.

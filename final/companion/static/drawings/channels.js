@@ -47,14 +47,13 @@ const views = {
  * @param {import("../pane.js").DrawingProps<Transport>} props
  */
 export function Drawing(props) {
-  const { state, frames, step, width, mark = "" } = props;
-  const states = frames.slice(0, step + 1).map(frame => frame.state);
+  const { state, past, width, mark = "" } = props;
 
   const content = views[state.view]({
     ...props,
     wide: width >= 600,
     messages: state.messages ?? [],
-    history: states.filter(earlier => earlier.view === state.view),
+    history: past.filter(earlier => earlier.view === state.view),
     isMarked: name => mark.split(", ").includes(name),
   });
   return html`<g key=${state.view} data-backdrop=${state.view}>${content}</g>`;

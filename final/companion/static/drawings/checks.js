@@ -4,10 +4,19 @@
 // The marks are "current" and "permitted" for the gates, and those of requests.js.
 
 import { html } from "../vendor/preact-htm.js";
-import { Arrow, Cross, hue } from "../draw.js";
+import { Arrow, Cross, horizontal, hue } from "../draw.js";
 import { thing } from "../motion.js";
 import { Box, Exchange, Glow, Label, Link, Log, Progress, Store } from "../requests.js";
-import { bottomOf, boxAt, entriesOf, layoutLog, layoutStage, topOf, turns } from "../requests.js";
+import {
+  sidePoint,
+  bottomOf,
+  boxAt,
+  entriesOf,
+  layoutLog,
+  layoutStage,
+  topOf,
+  turns,
+} from "../requests.js";
 
 /**
  * A RequestState and a LogState, plus the following. See ch07-server/demo/auth_picture.go.
@@ -27,7 +36,7 @@ const gateNames = ["current", "permitted"];
 
 /** @param {import("../requests.js").RequestProps<Checks & import("../requests.js").LogState>} props */
 export function Drawing(props) {
-  const { state, frames, step } = props;
+  const { state, states, step } = props;
   const view = layout(props);
   const isRecovery = step > 0 && !state.header;
   const current = view.boxes.find(box =>
@@ -35,10 +44,9 @@ export function Drawing(props) {
   );
 
   // A request that is refused before it is proposed goes around the log.
-  const beside = (x, y) => ({ x, y, isSide: true });
   const aroundLog = {
-    to: beside(view.left, view.trackY),
-    from: beside(view.gateXs[1] + 5, view.trackY - 46),
+    to: sidePoint(view.left, view.trackY),
+    from: sidePoint(view.gateXs[1] + 5, view.trackY - 46),
   };
   const route = current ? { to: topOf(current) } : aroundLog;
 
@@ -47,7 +55,7 @@ export function Drawing(props) {
     ${(view.wide || isRecovery) && html`<${Log} boxes=${view.boxes} ...${{ current, view }} />`}
     <g data-backdrop=${String(isRecovery)}
       >${isRecovery
-        ? html`<${Recovery} before=${frames[step - 1].state} ...${{ state, current, view }} />`
+        ? html`<${Recovery} before=${states[step - 1]} ...${{ state, current, view }} />`
         : html`<${Track} ...${{ state, current, view }} />`}</g
     >
     <${Accounts} ...${{ state, view }} />
@@ -55,7 +63,7 @@ export function Drawing(props) {
 }
 
 function layout(props) {
-  const { state, frames } = props;
+  const { state, states } = props;
   const stage = layoutStage(props, "entry");
   const gateXs = (stage.wide ? [0.25, 0.58] : [0.31, 0.68]).map(stage.x);
   const accountsY = stage.y(stage.wide ? 0.88 : 0.86);
@@ -63,7 +71,7 @@ function layout(props) {
   return {
     ...stage,
     ...{ gateXs, accountsY },
-    boxes: layoutLog(entriesOf(frames), state.index, stage.y(0.02) + (stage.wide ? 32 : 18), stage),
+    boxes: layoutLog(entriesOf(states), state.index, stage.y(0.02) + (stage.wide ? 32 : 18), stage),
     trackY: stage.y(stage.wide ? 0.54 : 0.35),
     gateHalfHeight: stage.wide ? 46 : 34,
     revisionBox: boxAt(
@@ -166,10 +174,7 @@ function Accounts({ state, view }) {
   const role = boxAt(view.gateXs[1], y, say("role"));
   const user = boxAt(role.x - pitch, y, say("user"));
   const permission = boxAt(role.x + pitch, y, state.permission);
-  const tie = (from, to) => [
-    { x: from.x + from.width / 2, y },
-    { x: to.x - to.width / 2, y },
-  ];
+  const tie = (from, to) => horizontal(y, from.x + from.width / 2, to.x - to.width / 2);
   const grows = thing("has role", { grows: "right", turn: turns.response });
 
   return html`

@@ -8,7 +8,8 @@
 // The lesson hides some parts until it has explained them, by CSS classes such as "file-lock".
 
 import { html } from "../vendor/preact-htm.js";
-import { Cross, Handle, Part, ascending, classes, hue, range, sum, widthOf } from "../draw.js";
+import { Cross, Handle, Part, Tile } from "../draw.js";
+import { ascending, classes, grown, hue, range, sum, unique, widthOf } from "../draw.js";
 import { thing } from "../motion.js";
 
 /**
@@ -82,8 +83,8 @@ function lookOf(file, isUnsynced, syncedLook = "disk") {
 }
 
 /** @param {import("../pane.js").DrawingProps<Directory>} props */
-export function Drawing({ state, frames, step, width, height, mark, say, go }) {
-  const view = layout(state, frames, width, height);
+export function Drawing({ state, states, step, width, height, mark, say, go }) {
+  const view = layout(state, states, width, height);
   const shared = { state, view, mark, say };
 
   return html`
@@ -96,16 +97,16 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
   `;
 }
 
-function layout(state, frames, width, height) {
+function layout(state, states, width, height) {
   const wide = width >= 640 && height >= 330;
   const hasAxis = !state.call || filesIn(state, "snap").length > 0;
 
   // The frames with a power cut share one layout, and the other frames share another.
-  const states = frames.map((frame, step) => ({ ...frame.state, step }));
-  const alike = states.filter(other => Boolean(other.call) === Boolean(state.call));
+  const numbered = states.map((other, step) => ({ ...other, step }));
+  const alike = numbered.filter(other => Boolean(other.call) === Boolean(state.call));
   const files = alike.flatMap(rowsOf);
   const calls = state.call ? alike : [];
-  const outcomes = [...new Set(calls.flatMap(call => call.found.map(outcome => outcome.text)))];
+  const outcomes = unique(calls.flatMap(call => call.found.map(outcome => outcome.text)));
 
   // From left to right, a row has its directory, its name, its lock and its content.
   const nameX = wide ? 84 : 0;
@@ -155,34 +156,14 @@ function layout(state, frames, width, height) {
 }
 
 // Box draws a box with the first of the labels that fits.
-function Box({
-  x,
-  y = 0,
-  width,
-  height,
-  look,
-  labels = [],
-  font = "strong",
-  isMarked,
-  children,
-  ...rest
-}) {
-  const label = labels.find(text => widthOf(text) <= width - 2);
-  const halo = { x: x - 5, y: y - 5, width: width + 10, height: height + 10 };
+function Box(props) {
+  const { labels = [], width, isMarked } = props;
+  const text = labels.find(label => widthOf(label) <= width - 2);
+  const motion = thing(`halo ${labels[0]}`, { fleeting: true });
 
   return html`
-    ${isMarked &&
-    html`<rect
-      class="marked"
-      ...${halo}
-      rx="8"
-      ...${thing(`halo ${labels[0]}`, { fleeting: true })}
-    />`}
-    <g class=${look} ...${rest}>
-      <rect ...${{ x, y, width, height }} rx="4" />
-      <text x=${x + width / 2} y=${y + height / 2 + 4.5} class="mid ${font}">${label}</text>
-      ${children}
-    </g>
+    ${isMarked && html`<rect class="marked" ...${grown(props, 5)} rx="8" ...${motion} />`}
+    <${Tile} text=${text} font="strong" rx="4" ...${props} />
   `;
 }
 
@@ -239,10 +220,10 @@ function Lock({ x, y, ...rest }) {
   />`;
 }
 
-function Diamond({ x, y, look, isMarked, ...rest }) {
+function Diamond({ x, y, look, isMarked, motion }) {
   return html`
     ${isMarked && html`<circle class="marked" cx=${x} cy=${y} r="12" />`}
-    <g class="${look} t0 snap-record" ...${rest}><path d="M${x} ${y - 7}l6 7l-6 7l-6 -7z" /></g>
+    <g class="${look} t0 snap-record" ...${motion}><path d="M${x} ${y - 7}l6 7l-6 7l-6 -7z" /></g>
   `;
 }
 
@@ -297,7 +278,7 @@ function File(props) {
       transform="translate(0 ${view.rowY(row)})"
       data-file=${file.path}
     >
-      <${Name} ...${{ file, mark, x, width, height }} ...${thing("name " + file.path)} />
+      <${Name} ...${{ file, mark, x, width, height }} motion=${thing("name " + file.path)} />
       ${file.locked &&
       html`<${Lock} ...${lock} ...${thing("lock " + row, { from: "name " + file.path })} />`}
       ${file.path.endsWith(".broken") && html`<${Cross} x=${lock.x + 5} y=${lock.y} />`}
@@ -346,7 +327,10 @@ function Segment({ file, row, state, view, mark, say }) {
     const { text, position, index, x, width } = record;
     const isUnsynced = position >= (file.synced ?? 0);
     const name = index > 0 ? text : `record ${position} of ${row}`;
-    const shared = { isMarked: text === mark, ...thing(name, state.call && { from: "handle" }) };
+    const shared = {
+      isMarked: text === mark,
+      motion: thing(name, state.call && { from: "handle" }),
+    };
     if (isDiamond(record)) {
       const look = lookOf(file, isUnsynced, "committed");
       const y = view.wide ? height / 2 : height - 2; // Narrow entries need all of their width.
@@ -367,7 +351,7 @@ function Segment({ file, row, state, view, mark, say }) {
   return html`
     ${view.hasAxis && html`<path class="thin" d="M${view.left} ${height / 2}H${lineEnd}" />`}
     ${hasZeros
-      ? html`<${Box} look="gone" ...${zeros} ...${thing("zeros " + row, { grows: "right" })} />`
+      ? html`<${Box} look="gone" ...${zeros} motion=${thing("zeros " + row, { grows: "right" })} />`
       : note && html`<text x=${end + 2} y=${height / 2 + 4.5} class="axis clear">${note}</text>`}
     ${records.sort(ascending(isDiamond)).map(drawRecord)}
   `;
@@ -405,9 +389,8 @@ function Snapshot({ file, view, say }) {
   return html`<${Bar}
     look="${look} t0"
     font=""
-    ...${{ labels, view }}
+    ...${{ labels, view, motion }}
     ...${view.span(1, reach)}
-    ...${motion}
   />`;
 }
 
@@ -456,10 +439,9 @@ function RecoveredLog({ log, wrong, y, view, say }) {
     const motion = thing("found " + source, { from: source, turn: 1 });
     return html`<${Box}
       look="disk ${hueOf(source)}"
-      labels=${labels}
+      ...${{ labels, motion }}
       ...${view.span(first, last)}
       ...${row}
-      ...${motion}
     />`;
   }
 

@@ -11,14 +11,14 @@ const letterWidth = 7.8;
 const latestOf = state => Number(Object.keys(state.changes).at(-1));
 
 // Exchanges draws the calls so far, and the code of those to come. A phone shows only the current one.
-export function Exchanges({ frames, step, view, mark }) {
-  const states = frames.map(frame => frame.state).filter(state => state.exchange);
+export function Exchanges({ states, step, view, mark }) {
+  const calls = states.filter(state => state.exchange);
 
-  return states.map((state, i) => {
+  return calls.map((state, i) => {
     if (!view.wide && i !== step) return null;
 
-    const row = layout(state, i, states.length, view);
-    const wrote = i === 0 || latestOf(state) > latestOf(states[i - 1]);
+    const row = layout(state, i, calls.length, view);
+    const wrote = i === 0 || latestOf(state) > latestOf(calls[i - 1]);
     const look = classes("mono clear", i > step && "faint", i === step && "strong");
     const drawCode = ({ text, ...place }) => html`<text ...${place} class=${look}>${text}</text>`;
 

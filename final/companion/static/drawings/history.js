@@ -6,9 +6,9 @@
 // that has just arrived is highlighted, or else the cursor that has just moved.
 
 import { html } from "../vendor/preact-htm.js";
-import { Arrow, Cross, Part, classes, range } from "../draw.js";
+import { Arrow, Cross, Part, clamp, classes, horizontal, range } from "../draw.js";
 import { thing } from "../motion.js";
-import { Bead, Tag, clamp, tagSize } from "./board-parts.js";
+import { Bead, Tag, tagSize } from "./board-parts.js";
 import { Exchanges } from "./history-exchange.js";
 
 /**
@@ -28,10 +28,10 @@ import { Exchanges } from "./history-exchange.js";
  */
 
 /** @param {import("../pane.js").DrawingProps<HistoryPicture>} props */
-export function Drawing({ state, frames, step, width, height, mark, say }) {
-  const last = frames.findLast(frame => !frame.state.bands === !state.bands).state;
+export function Drawing({ state, states, step, width, height, mark, say }) {
+  const last = states.findLast(other => !other.bands === !state.bands);
   const view = layout(last, width, height);
-  const previous = frames[step - 1]?.state;
+  const previous = states[step - 1];
   const shared = { state, previous, view, mark, say };
 
   const drawBand = (band, i) => html`
@@ -44,7 +44,7 @@ export function Drawing({ state, frames, step, width, height, mark, say }) {
     <${History} ...${shared} />
     ${state.bands
       ? state.bands.map(drawBand)
-      : html`<${Exchanges} ...${{ frames, step }} ...${shared} />`}
+      : html`<${Exchanges} ...${{ states, step }} ...${shared} />`}
   `;
 }
 
@@ -119,7 +119,7 @@ function Band(props) {
   const start = view.edge(band.from);
   const x = view.edge(band.next);
   const covered = { x: start, y: y - half, width: x - start + 1, height: 2 * half };
-  const ahead = [x, view.width - 2].map(x => ({ x, y }));
+  const ahead = horizontal(y, x, view.width - 2);
   const isCurrent = band.kind === "watch" || i === state.bands.length - 1;
   const hasEnded = band.broken || band.fates[band.kind === "request" ? band.from : band.next];
   const isQuiet = band.next > band.from && !band.fates[band.from];

@@ -6,7 +6,8 @@
 // A mark is a comma-separated list of the revisions of records.
 
 import { html, useState } from "../vendor/preact-htm.js";
-import { Arrow, Cross, Fields, Handle, Part, classes, pressable } from "../draw.js";
+import { Arrow, Cross, Disc, Handle, NumberLine, Part, Tile } from "../draw.js";
+import { classes, grown, pressable, sum, unique, vertical } from "../draw.js";
 import { thing } from "../motion.js";
 
 /**
@@ -102,7 +103,7 @@ function layout(state, frames, step, width, height) {
     allRecords,
     width,
     left,
-    mains: [...new Set(allRecords.map(record => record.main))],
+    mains: unique(allRecords.map(record => record.main)),
     columnWidth,
     columnX,
     centerX: rev => columnX(rev) + columnWidth / 2,
@@ -136,16 +137,19 @@ function Axis({ state, view, say }) {
   const readableFrom = state.compacted ? view.mainStart(state.compacted) : left;
   const hasRoomForNote = view.wide && state.compacted > 3;
 
-  function drawNumber(main) {
-    const x = (view.mainStart(main) + view.mainEnd(main)) / 2;
-    const look = main > state.rev || main < state.compacted ? "faint" : "strong";
-    return html`<text x=${x} y=${y - 20} class="mid ${look}">${main}</text>`;
-  }
+  const ticks = view.mains.map(main => ({
+    x: (view.mainStart(main) + view.mainEnd(main)) / 2,
+    text: main,
+    isFaint: main > state.rev || main < state.compacted,
+  }));
 
   return html`
-    <path class="ahead" d="M${left} ${y}H${view.width}" />
-    <path class="drawn" d="M${readableFrom} ${y}H${view.mainEnd(state.rev)}" />
-    ${view.mains.map(drawNumber)}
+    <${NumberLine}
+      right=${view.width}
+      from=${readableFrom}
+      to=${view.mainEnd(state.rev)}
+      ...${{ y, left, ticks }}
+    />
     ${hasRoomForNote && html`<text x=${left} y=${y + 20} class="faint">${say("refused")}</text>`}
   `;
 }
@@ -187,17 +191,16 @@ function Log({ frames, state, view, say }) {
   function drawEntry({ state: { rev, applied } }) {
     const x = view.mainStart(rev) + 5;
     const width = view.mainEnd(rev) - 5 - x;
-    const arrowX = x + width - 12;
-    const points = [
-      { x: arrowX, y },
-      { x: arrowX, y: view.recordsY + view.recordHeight + 4 },
-    ];
+    const points = vertical(x + width - 12, y, view.recordsY + view.recordHeight + 4);
     const isReplayed = view.isReplay && applied > state.saved.index;
     return html`
-      <g class="disk t0">
-        <rect ...${{ x, y, width, height }} rx="4" />
-        <text x=${x + width / 2} y=${y + 17} class="mid">${say("entry", applied)}</text>
-      </g>
+      <${Tile}
+        look="disk t0"
+        text=${say("entry", applied)}
+        rx="4"
+        drop=${5}
+        ...${{ x, y, width, height }}
+      />
       ${isReplayed &&
       html`<${Arrow} points=${points} ...${thing(`replay ${rev}`, { grows: "up", turn: -1 })} />`}
     `;
@@ -276,13 +279,11 @@ function KeyName({ name, capsuleX, y }) {
 
 // Bead draws a revision in the index. A new one rises from its record.
 function Bead({ rev, x, y, recordY, marked }) {
+  const look = isTombstone(rev) ? "tombstone t0" : "committed t0";
   return html`
     <g ...${thing(`bead ${rev}`, { from: [{ x, y: recordY }], turn: 1 })}>
       <circle class=${marked ? "marked" : "anchor"} cx=${x} cy=${y} r="22" />
-      <g class="${isTombstone(rev) ? "tombstone" : "committed"} t0">
-        <circle cx=${x} cy=${y} r="18" />
-        <text x=${x} y=${y + 4.5} class="mid mono strong">${rev}</text>
-      </g>
+      <${Disc} r="18" text=${rev} font="mono strong" ...${{ x, y, look }} />
     </g>
   `;
 }
@@ -292,7 +293,7 @@ function Record({ record, state, view, isMarked, say, onChoose }) {
   const width = view.columnWidth - 10;
   const height = view.recordHeight;
   const box = { width, height, rx: 6 };
-  const halo = { x: -4, y: -4, width: width + 8, height: height + 8, rx: 9 };
+  const halo = { ...grown(box, 4), rx: 9 };
   const isUnsaved = record.main > state.saved.rev;
   const isBroken = record.gone && record.needed;
 
@@ -323,7 +324,7 @@ function Record({ record, state, view, isMarked, say, onChoose }) {
       <g ...${motion}>
         <rect class=${isMarked(record) ? "marked" : "record"} ...${box} />
         <g class=${classes(isUnsaved && "unsaved")}>
-          <rect class="blank" x="-1" y="-1" width=${width + 2} height=${height + 2} rx="6" />
+          <rect class="blank" ...${grown(box, 1)} rx="6" />
           <g class="${look} t0"><rect class=${boxLook} ...${box} /></g>
         </g>
         <g class="${look} t0">
@@ -375,9 +376,22 @@ function KeyBytes({ record, view, say }) {
   ].filter(field => field.bytes.length > 0);
 
   const y = view.lastRowY;
+  const pitch = 24;
+  const widths = fields.map(field => field.bytes.length * pitch + 6);
+  const drawByte = (byte, i) =>
+    html`<text x=${3 + (i + 0.5) * pitch} y="20" class="mid mono">${byte}</text>`;
+
+  const drawField = (field, n) => html`
+    <g transform="translate(${view.left + 5 + sum(widths.slice(0, n)) + 3 * n} ${y})">
+      <rect class="record" width=${widths[n]} height="30" rx="4" />
+      ${field.bytes.map(drawByte)}
+      <text x=${widths[n] / 2} y="48" class="mid soft">${field.name}</text>
+    </g>
+  `;
+
   return html`
     <${Part} y=${y + 20} name=${say("key", record.rev)} rule=${y - 14} width=${view.width} />
-    <${Fields} x=${view.left + 5} y=${y} fields=${fields} />
+    ${fields.map(drawField)}
   `;
 }
 

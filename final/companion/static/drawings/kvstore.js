@@ -5,10 +5,9 @@
 // A mark is the index of an entry, a key such as "owner", a member such as "S2", or "snapshot".
 
 import { html } from "../vendor/preact-htm.js";
-import { Arrow, Cross, hue, sum } from "../draw.js";
+import { Arrow, Cross, around, hue, sum } from "../draw.js";
 import { thing } from "../motion.js";
 import { Box } from "../requests.js";
-import { around } from "./board-parts.js";
 
 /**
  * @typedef {object} KVStore
@@ -20,8 +19,8 @@ import { around } from "./board-parts.js";
  */
 
 /** @param {import("../pane.js").DrawingProps<KVStore>} props */
-export function Drawing({ state, frames, width, height, mark, say }) {
-  const view = layout(frames, width, height);
+export function Drawing({ state, states, width, height, mark, say }) {
+  const view = layout(states, width, height);
   const glowOf = name => mark === String(name) && "marked";
   const shared = { state, view, glowOf, say };
 
@@ -35,9 +34,9 @@ export function Drawing({ state, frames, width, height, mark, say }) {
 }
 
 // layout gives a column to each entry of the scene. Those of empty entries are narrow.
-function layout(frames, width, height) {
+function layout(states, width, height) {
   const wide = width >= 600;
-  const allEntries = frames.flatMap(frame => frame.state.entries);
+  const allEntries = states.flatMap(state => state.entries);
   const entries = [...new Map(allEntries.map(entry => [entry[0], entry])).values()];
   const shares = entries.map(([, , command]) => (command ? 1 : 0.3));
   const unit = (width - 8) / sum(shares);

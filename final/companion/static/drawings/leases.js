@@ -5,7 +5,7 @@
 // A mark is the name of a row: "client", "S1", "S2", "log" or "key".
 
 import { html } from "../vendor/preact-htm.js";
-import { Cross, Handle, Part, range } from "../draw.js";
+import { Cross, Disc, Handle, NumberLine, Part, grown, range } from "../draw.js";
 import { thing } from "../motion.js";
 
 /**
@@ -47,10 +47,9 @@ const changedRows = {
 };
 
 /** @param {import("../pane.js").DrawingProps<LeaseFrame>} props */
-export function Drawing({ state, frames, step, width, height, mark, say, go }) {
-  const view = layout(state, frames, width, height);
-  const statesSoFar = frames.slice(0, step + 1).map(frame => frame.state);
-  const past = statesSoFar.filter(earlier => earlier.run === state.run);
+export function Drawing({ state, states, step, width, height, mark, say, go }) {
+  const view = layout(state, states, width, height);
+  const past = states.slice(0, step + 1).filter(earlier => earlier.run === state.run);
   const renewals = past.filter(earlier => earlier.step === "renew");
 
   // Without a mark, highlight the row that has just changed, unless something went wrong.
@@ -64,7 +63,7 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
     ${state.members.map((_, i) => html`<${MemberRow} i=${i} ...${shared} />`)}
     <${RowName} row="log" note=${say("both")} rule=${view.logRuleY} ...${shared} />
     <${RowName} row="key" note=${say("attached")} ...${shared} />
-    <${TimeHandle} ...${{ state, frames, step, view, say, go }} />
+    <${TimeHandle} ...${{ state, states, step, view, say, go }} />
     ${renewals.map(({ refused, now }) => refused && html`<${Refusal} time=${now} ...${shared} />`)}
     <${LogRow} ...${shared} />
     <${KeyRow} ...${shared} />
@@ -72,14 +71,14 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
   `;
 }
 
-function layout(state, frames, width, height) {
+function layout(state, states, width, height) {
   const wide = width >= 600;
   const roomy = wide && height >= 330;
   const left = wide ? 130 : 50;
 
   // Runs with the same TTL share a scale, so that they can be compared.
-  const comparable = frames.filter(frame => frame.state.ttl === state.ttl);
-  const expiries = comparable.flatMap(frame => frame.state.members.map(m => m.expiry ?? 0));
+  const comparable = states.filter(other => other.ttl === state.ttl);
+  const expiries = comparable.flatMap(other => other.members.map(m => m.expiry ?? 0));
   const duration = 1.1 * Math.max(...expiries);
   let ticksPerTTL = 2;
   if (wide) ticksPerTTL = state.ttl > 60 ? 6 : 5;
@@ -124,16 +123,20 @@ function layout(state, frames, width, height) {
 function Axis({ state, view, say }) {
   const { left, axisY: y } = view;
 
-  function drawTick(time) {
-    const look = time > state.now ? "faint" : "strong";
-    return html`<text x=${view.x(time)} y="14" class="mid ${look}">${time}</text>`;
-  }
+  const ticks = view.ticks.map(time => ({
+    x: view.x(time),
+    text: time,
+    isFaint: time > state.now,
+  }));
 
   return html`
     ${view.wide && html`<${Part} y=${y + 5} name=${say("time")} />`}
-    <path class="ahead" d="M${left} ${y}H${view.width}" />
-    <path class="drawn" d="M${left} ${y}H${view.x(state.now)}" />
-    ${view.ticks.map(drawTick)}
+    <${NumberLine}
+      right=${view.width}
+      from=${left}
+      to=${view.x(state.now)}
+      ...${{ y, left, ticks }}
+    />
   `;
 }
 
@@ -154,7 +157,7 @@ function Bar({ row, from, to, text, inMemory, markedRow, view, children, inset =
   const width = view.x(to) - view.x(from);
   const height = view.barHeight;
   const marked = row === markedRow;
-  const halo = { x: -4, y: -4, width: width + 8, height: height + 8, rx: 8 };
+  const halo = { ...grown({ width, height }, 4), rx: 8 };
   const plainLook = marked ? "marked" : "record";
 
   // The key ages along with the time. A deadline moves only after the request has arrived.
@@ -283,11 +286,11 @@ function NoExpiry({ member, state, view, say }) {
   return html`<text x=${x + 10} y=${y} class="faint">${say(reason)}</text>`;
 }
 
-function TimeHandle({ state, frames, step, view, say, go }) {
-  const stops = frames.flatMap(({ state: other }, i) => {
+function TimeHandle({ state, states, step, view, say, go }) {
+  const stops = states.flatMap((other, i) => {
     if (other.run !== state.run) return [];
     // Separate two frames at the same time, so that dragging can reach both.
-    const nudge = other.now === frames[i - 1]?.state.now ? 12 : 0;
+    const nudge = other.now === states[i - 1]?.now ? 12 : 0;
     return { step: i, x: view.x(other.now) + nudge };
   });
 
@@ -328,12 +331,14 @@ function KeyRow({ state, past, markedRow, view }) {
       <text x="16" y=${view.barHeight / 2 + 5} class="mono">lock=${past[0].lock}</text>
     <//>
     ${deletedAt &&
-    html`
-      <g class="tombstone">
-        <circle cx=${view.x(deletedAt)} cy=${y} r=${view.barHeight / 2} />
-        <text x=${view.x(deletedAt)} y=${y + 5} class="mid strong">†</text>
-      </g>
-    `}
+    html`<${Disc}
+      look="tombstone"
+      text="†"
+      x=${view.x(deletedAt)}
+      y=${y}
+      r=${view.barHeight / 2}
+      drop=${5}
+    />`}
   `;
 }
 

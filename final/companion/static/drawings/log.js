@@ -10,7 +10,8 @@
 // The lesson hides some parts until it has explained them, by CSS classes such as "framing".
 
 import { html, useState } from "../vendor/preact-htm.js";
-import { Cross, Handle, Part, classes, hue, pressable, range, sum, widthOf } from "../draw.js";
+import { Cross, Handle, Part, Tile } from "../draw.js";
+import { around, classes, hue, pressable, range, sum, widthOf } from "../draw.js";
 import { thing } from "../motion.js";
 
 /**
@@ -233,14 +234,19 @@ function SaveLanes({ view, say }) {
 }
 
 // Entry draws a log entry that is centered on x, y.
-function Entry({ text, look, x, y, width, height = 26, ...rest }) {
+function Entry({ text, look, x, y, width, height = 26, motion }) {
+  const box = around(x, y, width, height);
   return html`
-    <g class="${look} ${hueOf(text)}" ...${rest}>
-      <rect x=${x - width / 2} y=${y - height / 2} ...${{ width, height }} rx="4" />
-      <text x=${x} y=${y + 5} class="mid strong">${text}</text>
-      ${look === "missing" &&
-      html`<path class="broken" d="M${x - width / 2} ${y + 9}l${width} -18" />`}
-    </g>
+    <${Tile}
+      look="${look} ${hueOf(text)}"
+      font="strong"
+      rx="4"
+      drop=${5}
+      ...${box}
+      ...${{ text, motion }}
+    >
+      ${look === "missing" && html`<path class="broken" d="M${box.x} ${y + 9}l${width} -18" />`}
+    <//>
   `;
 }
 
@@ -265,7 +271,7 @@ function Replay({ view, say }) {
       const look = dropped.includes(text) ? "gone" : "disk";
       const from = isNew ? "record " + record.at : `read ${turn - 1} ${text}`;
       const motion = thing(`read ${turn} ${text}`, { from, turn });
-      return html`<${Entry} y=${rowY(row)} ...${{ text, look, x }} ...${size} ...${motion} />`;
+      return html`<${Entry} y=${rowY(row)} ...${{ text, look, x, motion }} ...${size} />`;
     }
 
     const drawNote = (row, key) =>
@@ -294,7 +300,7 @@ function Replay({ view, say }) {
 function FileRow({ view, say }) {
   const { wide, top } = view;
   const x = view.x(Infinity);
-  const width = view.width - x;
+  const zeros = { x, y: top, width: view.width - x, height: view.recordHeight };
   const sectorX = view.x(sectorBytes);
   return html`
     ${sectorX < x &&
@@ -303,13 +309,7 @@ function FileRow({ view, say }) {
       <text x=${sectorX - 12} y=${top - 9} class="end strong">${say("sector")}</text>
     `}
     ${wide && html`<${Part} y=${top + 16} name="0-0.wal" note=${say("file")} />`}
-    <g class="gone framing">
-      <rect x=${x} y=${top} width=${width} height=${view.recordHeight} rx="4" />
-      ${wide &&
-      html`<text x=${x + width / 2} y=${top + view.recordHeight / 2 + 5} class="mid"
-        >${say("zeros")}</text
-      >`}
-    </g>
+    <${Tile} look="gone framing" text=${wide && say("zeros")} rx="4" drop=${5} ...${zeros} />
   `;
 }
 
@@ -352,11 +352,17 @@ function Record({ record, isChosen, isMarked, state, view, onPress }) {
       ...${pressable(text, onPress)}
     >
       ${isMarked && html`<rect class="marked" ...${halo} ...${thing("halo " + at)} />`}
-      <g class="${look} ${hueOf(text)}" ...${motion}>
-        <rect class=${look ? "" : plainLook} ...${box} />
-        <text x=${width / 2} y=${height / 2 + 5} class="mid ${labelLook}">${label}</text>
+      <${Tile}
+        look="${look} ${hueOf(text)}"
+        outline=${look ? "" : plainLook}
+        text=${label}
+        font=${labelLook}
+        drop=${5}
+        motion=${motion}
+        ...${box}
+      >
         ${record.size > maxDrawnBytes && html`<${Break} x=${width / 2} height=${height} />`}
-      </g>
+      <//>
       ${isUnreadable && html`<rect class="broken" ...${box} />`}
     </g>
     ${showsOffset && html`<text ...${offsetPlace} class="${offsetLook} framing">${at}</text>`}
@@ -578,7 +584,7 @@ function RestartLine({ x, y, label, indent, restart, view, say }) {
 
     const source = saved.find(record => record.text === text) ?? saved.at(-1);
     const motion = thing(`found ${y} ${text}`, { from: "record " + source.at, turn: saved.length });
-    return html`<${Entry} look="disk" text=${text} ...${place} ...${motion} />`;
+    return html`<${Entry} look="disk" ...${{ text, motion }} ...${place} />`;
   }
 
   const hasRoom = x + end + 14 + widthOf(say("lost")) < view.width;

@@ -6,7 +6,7 @@
 // or Ready is highlighted.
 
 import { html } from "../vendor/preact-htm.js";
-import { Arrow, classes, hue, range } from "../draw.js";
+import { Arrow, classes, horizontal, hue, range } from "../draw.js";
 import { thing } from "../motion.js";
 import { Box, boxAt } from "../requests.js";
 
@@ -110,12 +110,7 @@ function Wire({ name, state, step, view }) {
     <path class="drawn" d="M${from} ${y}H${hinge}L${contact} ${isOff ? y + 14 : y}" />
     ${isOff
       ? html`<path class="ahead" d="M${contact} ${y}H${to}" />`
-      : html`<${Arrow}
-          points=${[
-            { x: contact, y },
-            { x: to, y },
-          ]}
-        />`}
+      : html`<${Arrow} points=${horizontal(y, contact, to)} />`}
     ${hasSwitch &&
     [hinge, contact].map(x => html`<circle class="thing" cx=${x} cy=${y} r="3.5" />`)}
     <text x=${middle} y=${y - 9} class=${classes("mid", (isOff || !view.wide) && "axis")}

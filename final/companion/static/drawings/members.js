@@ -5,10 +5,19 @@
 // The marks are "node NAME", "card NAME", "majority", and those of requests.js.
 
 import { html } from "../vendor/preact-htm.js";
-import { Cross, hue } from "../draw.js";
+import { Cross, Disc, hue, unique } from "../draw.js";
 import { thing } from "../motion.js";
 import { Box, Exchange, Label, Log, Progress } from "../requests.js";
-import { arrowY, bottomOf, entriesOf, layoutLog, layoutStage, topOf, turns } from "../requests.js";
+import {
+  arrowY,
+  sidePoint,
+  bottomOf,
+  entriesOf,
+  layoutLog,
+  layoutStage,
+  topOf,
+  turns,
+} from "../requests.js";
 
 /**
  * A RequestState, plus the following, plus a LogState unless "running" is set. See
@@ -24,7 +33,7 @@ import { arrowY, bottomOf, entriesOf, layoutLog, layoutStage, topOf, turns } fro
 
 /** @param {import("../requests.js").RequestProps<Membership & import("../requests.js").LogState>} props */
 export function Drawing(props) {
-  const { state, frames, step } = props;
+  const { state, states, past } = props;
   const view = layout(props);
   const voters = view.names.filter(name => state.members[name]?.role === "voter");
 
@@ -32,7 +41,7 @@ export function Drawing(props) {
     const x = view.memberX(name);
     if (state.members[name]) return html`<${Member} ...${{ name, x, state, view }} />`;
 
-    const wasMember = frames.slice(0, step).some(frame => frame.state.members[name]);
+    const wasMember = past.some(earlier => earlier.members[name]);
     const text = `${name}\n${view.say("removed")}`;
     return wasMember
       ? html`<${Box} ...${view.card} ...${{ x, text }} look="gone" />`
@@ -40,7 +49,7 @@ export function Drawing(props) {
   }
 
   return html`
-    <${state.running ? Votes : Changes} ...${{ state, frames, voters, view }} />
+    <${state.running ? Votes : Changes} ...${{ state, states, voters, view }} />
     <${Fence} ...${{ voters, view }} />
     <text x=${view.left} y=${view.nodeY + view.headingOffset} class="strong">raft</text>
     <text x=${view.left} y=${view.card.y + view.headingOffset} class="strong">RaftCluster</text>
@@ -50,7 +59,7 @@ export function Drawing(props) {
 
 function layout(props) {
   const stage = layoutStage(props, "result");
-  const names = [...new Set(props.frames.flatMap(frame => Object.keys(frame.state.members)))];
+  const names = unique(props.states.flatMap(state => Object.keys(state.members)));
   const start = stage.left + (stage.wide ? 90 : 0);
   const pitch = (stage.right - start) / names.length;
 
@@ -70,17 +79,17 @@ function layout(props) {
 }
 
 // Changes draws the log. A request that gets no entry turns back before it reaches the log.
-function Changes({ state, frames, view }) {
+function Changes({ state, states, view }) {
   function withOutcome(entry) {
-    const { result } = frames[entry.step].state;
+    const { result } = states[entry.step];
     const outcome = result && result !== "OK" ? `\n(${view.say("refused")})` : "";
     return { ...entry, label: entry.label.split("\n")[0] + outcome };
   }
 
-  const boxes = layoutLog(entriesOf(frames).map(withOutcome), state.index, view.y(0.02) + 30, view);
-  const before = frames[view.step - 1]?.state;
+  const boxes = layoutLog(entriesOf(states).map(withOutcome), state.index, view.y(0.02) + 30, view);
+  const before = states[view.step - 1];
   const current = before?.applied < state.index && boxes.find(box => box.index === state.index);
-  const to = current ? topOf(current) : { x: view.width / 2, y: arrowY, isSide: true };
+  const to = current ? topOf(current) : sidePoint(view.width / 2, arrowY);
   const applied = {
     index: state.applied,
     text: view.say("applied", state.applied),
@@ -106,7 +115,10 @@ function Votes({ state, voters, view }) {
     y: y - size.height / 2 - 18,
     text: view.say("majority", state.majority, state.voters),
   };
-  const beside = x => ({ x, y: view.nodeY - 24, isSide: true });
+  const route = {
+    to: sidePoint(view.start, view.nodeY - 24),
+    from: sidePoint(view.right, view.nodeY - 24),
+  };
 
   function drawVote(name, i) {
     const look = state.running[name] ? "disk t0" : "gone";
@@ -120,7 +132,7 @@ function Votes({ state, voters, view }) {
   }
 
   return html`
-    <${Exchange} ...${{ state, view }} to=${beside(view.start)} from=${beside(view.right)} />
+    <${Exchange} ...${{ state, view }} ...${route} />
     ${view.wide && html`<text x=${view.left} y=${y + 5} class="strong">${view.say("votes")}</text>`}
     ${ordered.map(drawVote)}
     <path
@@ -178,12 +190,17 @@ function Member({ name, x, state, view }) {
   return html`
     ${wide && !isLeader && html`<path class=${isRunning ? "thin" : "ahead"} d=${link} />`}
     ${view.glow(`node ${name}`) && html`<circle class="marked" cx=${x} cy=${y} r=${r + 7} />`}
-    <g class="${shape} ${hue(state.term)}" ...${arrives(`node ${name}`)}>
-      <circle cx=${x} cy=${y} r=${r} />
-      ${isLeader && html`<circle class="halo" cx=${x} cy=${y} r=${r + 4} />`}
-      <text x=${x} y=${y + 5} class="mid strong large">${name}</text>
+    <${Disc}
+      look="${shape} ${hue(state.term)}"
+      halo=${isLeader && 4}
+      text=${name}
+      font="strong large"
+      drop=${5}
+      motion=${arrives(`node ${name}`)}
+      ...${{ x, y, r }}
+    >
       ${shape === "down" && html`<${Cross} x=${x + 0.74 * r} y=${y - 0.74 * r} />`}
-    </g>
+    <//>
     ${note &&
     html`<text x=${Math.min(x, view.width - 36)} y=${y + r + 22} class="mid soft"
       >${say(note)}</text

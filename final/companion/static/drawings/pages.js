@@ -4,7 +4,7 @@
 // A mark is a list of pages, such as "4 5". Without one, the pages just written are highlighted.
 
 import { html } from "../vendor/preact-htm.js";
-import { Cross, Part, Steps, classes, range } from "../draw.js";
+import { Cross, Part, Steps, around, classes, range, unique } from "../draw.js";
 import { thing } from "../motion.js";
 
 /**
@@ -44,15 +44,15 @@ function pagesOf(tree, pages) {
 }
 
 /** @param {import("../pane.js").DrawingProps<BboltFrame>} props */
-export function Drawing({ state, frames, step, width, height, mark, say, go }) {
+export function Drawing({ state, states, step, width, height, mark, say, go }) {
   const { trees, pages } = state;
-  const ids = [...new Set(trees.flatMap(tree => pagesOf(tree, pages)))];
-  const view = layout(state, ids, frames, width, height);
+  const ids = unique(trees.flatMap(tree => pagesOf(tree, pages)));
+  const view = layout(state, ids, states, width, height);
   const isMarked = id => (mark ? mark.split(" ").includes(String(id)) : pages[id].written);
   const shared = { state, isMarked, view, say };
 
   return html`
-    <${Steps} left=${view.left} ...${{ frames, step, width, say, go }} />
+    <${Steps} left=${view.left} ...${{ states, step, width, say, go }} />
     ${Object.keys(levels).map(kind => html`<${Part} y=${view.y(kind) + 5} name=${say(kind)} />`)}
     ${trees.map(tree => !tree.torn && html`<${Edges} tree=${tree} ...${shared} />`)}
     ${trees.map(tree => html`<${Meta} tree=${tree} ...${shared} />`)}
@@ -61,7 +61,7 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
   `;
 }
 
-function layout({ trees, pages }, ids, frames, width, height) {
+function layout({ trees, pages }, ids, states, width, height) {
   const wide = width >= 600;
   const roomy = wide && height >= 330;
   const left = wide ? 76 : 52;
@@ -87,7 +87,7 @@ function layout({ trees, pages }, ids, frames, width, height) {
   const leafSize = { width: Math.min(leafPitch - 6, 120), height: roomy ? 44 : boxHeight };
   const innerSize = { width: wide ? 84 : 58, height: boxHeight };
   const fileX = wide ? left : 0;
-  const cellPitch = (width - fileX) / Math.max(...frames.map(frame => frame.state.pages.length));
+  const cellPitch = (width - fileX) / Math.max(...states.map(state => state.pages.length));
 
   return {
     wide,
@@ -126,7 +126,7 @@ function Edges({ tree, state: { pages }, view }) {
 
 // Box draws page id, centered on x, y. The reader's copy of a meta page has a negative id.
 function Box({ id, x, y, width, height, label, note, motion, state, isMarked }) {
-  const box = { x: -width / 2, y: -height / 2, width, height };
+  const box = around(0, 0, width, height);
   const marked = id >= 0 && isMarked(id);
 
   let look = "disk";

@@ -3,9 +3,9 @@
 // state is a partition in ch08-client/demo/cutoff_picture.go.
 
 import { html } from "../vendor/preact-htm.js";
-import { Arrow, Cross, classes, hue } from "../draw.js";
+import { Arrow, Cross, Disc, around, classes, hue, unique } from "../draw.js";
 import { thing } from "../motion.js";
-import { Bead, Tag, around } from "./board-parts.js";
+import { Bead, Tag } from "./board-parts.js";
 
 /**
  * @typedef {object} Partition
@@ -19,14 +19,13 @@ import { Bead, Tag, around } from "./board-parts.js";
 const silences = ["nothing", "no response"];
 
 /** @param {import("../pane.js").DrawingProps<Partition>} props */
-export function Drawing({ state, frames, step, width, height, say }) {
+export function Drawing({ state, states, past, width, height, say }) {
   const view = layout(width, height);
-  const soFar = frames.slice(0, step + 1).map(frame => frame.state);
-  const allCalls = [...new Set(frames.map(frame => frame.state.call))].filter(Boolean);
+  const allCalls = unique(states.map(other => other.call)).filter(Boolean);
   const calls = view.wide ? allCalls : [state.call || allCalls[0]];
 
   function drawCall(call, i) {
-    const latest = soFar.findLast(other => other.call === call);
+    const latest = past.findLast(other => other.call === call);
     const place = view.call(i, calls.length);
     return html`
       <g class=${call.toLowerCase().replace(" ", "-")}>
@@ -123,12 +122,18 @@ function Member({ member, x, y, side, state, view, say }) {
   }
 
   return html`
-    <g class="${isLeader ? "leader" : "follower"} ${hue(term)}" ...${thing(name)}>
-      <circle cx=${x} cy=${y} r=${view.r} />
-      ${isLeader && html`<circle cx=${x} cy=${y} r=${view.r + 4.5} class="halo" />`}
-      <text x=${x} y=${y - 1} class="mid strong large">${name}</text>
+    <${Disc}
+      look="${isLeader ? "leader" : "follower"} ${hue(term)}"
+      r=${view.r}
+      halo=${isLeader && 4.5}
+      text=${name}
+      font="strong large"
+      drop=${-1}
+      motion=${thing(name)}
+      ...${{ x, y }}
+    >
       <text x=${x} y=${y + 15} class="mid">t${term}</text>
-    </g>
+    <//>
     <rect class="capsule" ...${around(x, historyY, 2 * pitch, 2.8 * r)} rx=${1.4 * r} />
     ${changes.map(drawChange)}
     ${!leader && html`<text x=${x} y=${noteY} class="mid bad">${say("leaderless")}</text>`}

@@ -9,7 +9,7 @@
 // A page can hide the fields of a Progress, which have the class "internals".
 
 import { html } from "../vendor/preact-htm.js";
-import { classes, descending, hue, range, widthOf } from "../draw.js";
+import { Disc, Tile, around, classes, descending, hue, range, widthOf } from "../draw.js";
 import { Logs, entryName, layoutLogs, logsHeadingHeight } from "../logs.js";
 import { thing } from "../motion.js";
 import { Ring } from "../ring.js";
@@ -72,14 +72,14 @@ const lastIndexOf = row => row.snapshot + row.log.length;
 
 /** @param {import("../pane.js").DrawingProps<Overview>} props */
 export function Drawing(props) {
-  const { state, frames, step, mark } = props;
+  const { state, states, step, mark } = props;
   const marks = parseMark(mark, state);
   const View = marks.has("timeline") ? Timeline : (views[state.topic] ?? RingAndLogs);
-  return html`<${View} ...${props} marks=${marks} previous=${frames[step - 1]?.state} />`;
+  return html`<${View} ...${props} marks=${marks} previous=${states[step - 1]} />`;
 }
 
-function RingAndLogs({ state, previous, frames, width, height, marks, say }) {
-  const view = layout(state, frames, marks, width, height);
+function RingAndLogs({ state, previous, states, width, height, marks, say }) {
+  const view = layout(state, states, marks, width, height);
   const shared = { state, previous, view, marks, say };
 
   return html`
@@ -103,7 +103,7 @@ function parseMark(mark, { rows }) {
   };
 }
 
-function layout(state, frames, marks, width, height) {
+function layout(state, states, marks, width, height) {
   const wide = width >= 600;
   const prefersRing = !marks.isAboutLogs && (marks.isAboutMessages || state.topic === "votes");
   let ringWidth = (state.topic === "votes" ? 0.48 : 0.41) * width;
@@ -119,7 +119,7 @@ function layout(state, frames, marks, width, height) {
   const kept = state.rows.toSorted(descending(importance)).slice(0, rowCount);
 
   // Make room for the longest log of any frame, so that each index keeps its column.
-  const indexCount = Math.max(...frames.flatMap(frame => frame.state.rows.map(lastIndexOf)));
+  const indexCount = Math.max(...states.flatMap(({ rows }) => rows.map(lastIndexOf)));
 
   return {
     wide,
@@ -278,14 +278,9 @@ function NodeLogs({ state, view, marks, say }) {
 const labelWidth = text => widthOf(text, 6.8) + 10;
 
 // Label draws a text in a box, which is invisible by default.
-function Label({ x = 0, text, outline, motion }) {
-  const width = labelWidth(text);
-  return html`
-    <g ...${motion}>
-      <rect class=${outline || "reach"} x=${x} y="-10" width=${width} height="20" rx="5" />
-      <text x=${x + width / 2} y="4.5" class="mid">${text}</text>
-    </g>
-  `;
+function Label({ x = 0, text, outline }) {
+  const box = { x, y: -10, width: labelWidth(text), height: 20, rx: 5 };
+  return html`<${Tile} outline=${outline || "reach"} text=${text} ...${box} />`;
 }
 
 // Caption names the line, in the column of the nodes' names.
@@ -340,14 +335,7 @@ function Inflights({ row, grid, marked, say }) {
     if (index <= lastIndexOf(row)) return null;
     const center = grid.boxCenter(index);
     return html`
-      <rect
-        class=${marked ? "marked" : "record"}
-        x=${center - 12}
-        y=${-detailY - 12}
-        width="24"
-        height="24"
-        rx="4"
-      />
+      <rect class=${marked ? "marked" : "record"} ...${around(center, -detailY, 24, 24)} rx="4" />
       <text x=${center} y=${5 - detailY} class="mid strong">${index}</text>
     `;
   }
@@ -432,12 +420,7 @@ function Seats({ row, caption, backers, marked, grid, say }) {
       const motion = thing(`${row.name} set ${n} ${name} ${look}`, {
         from: isFilled && `node ${name}`,
       });
-      return html`
-        <g class=${look} ...${motion}>
-          <circle cx=${x} r="11" />
-          <text x=${x} y="4.5" class="mid">${name}</text>
-        </g>
-      `;
+      return html`<${Disc} r="11" text=${name} font="" ...${{ x, look, motion }} />`;
     }
 
     return html`

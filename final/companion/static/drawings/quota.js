@@ -5,9 +5,9 @@
 // hide the "commands" of the lanes, the "size-chart", and the barriers "nospace" and "corrupt".
 
 import { html } from "../vendor/preact-htm.js";
-import { classes, range } from "../draw.js";
+import { centerOf, classes, range } from "../draw.js";
 import { thing } from "../motion.js";
-import { Box, Exchange, Glow, Label, boxAt, layoutStage, turns } from "../requests.js";
+import { Box, Exchange, Glow, Label, boxAt, layoutStage, sidePoint, turns } from "../requests.js";
 
 /**
  * A RequestState, plus the following, plus true under the name of each active alarm. Sizes are in
@@ -27,15 +27,14 @@ const commandOf = state => state.request.split(" ")[0];
 
 /** @param {import("../requests.js").RequestProps<Quota>} props */
 export function Drawing(props) {
-  const { state, frames } = props;
+  const { state, states, past } = props;
   const view = layout(props);
   const lane = state.lanes.findIndex(commands => commands.includes(commandOf(state)));
   const stoppedAt = state.barriers.findIndex(barrier => barrier.refusal === state.result);
   const stop = { x: (view.barrierXs[stoppedAt] ?? view.file.x) - 6, y: view.laneY(lane) };
 
-  const to = lane >= 0 && { x: view.left, y: stop.y, isSide: true };
-  const from =
-    stoppedAt < 0 ? { x: view.right, y: stop.y, isSide: true } : { x: stop.x, y: view.top - 30 };
+  const to = lane >= 0 && sidePoint(view.left, stop.y);
+  const from = stoppedAt < 0 ? sidePoint(view.right, stop.y) : { x: stop.x, y: view.top - 30 };
 
   return html`
     <${Exchange} ...${{ state, view, to, from }} />
@@ -50,7 +49,7 @@ export function Drawing(props) {
     )}
     <${File} ...${{ state, view }} />
     ${lane >= 0 && html`<${Command} ...${{ state, stop, view }} />`}
-    ${view.wide && html`<g class="size-chart"><${History} ...${{ frames, view }} /></g>`}
+    ${view.wide && html`<g class="size-chart"><${History} ...${{ states, past, view }} /></g>`}
   `;
 }
 
@@ -132,7 +131,7 @@ function File({ state, view }) {
   const minVisibleWidth = 5;
   const widthFor = size => Math.max(minVisibleWidth, (size / state.quota) * file.width);
   const grows = name => thing(name, { turn: turns.effect });
-  const center = { x: file.x + file.width / 2, y: file.y + file.height / 2 };
+  const center = centerOf(file);
   const bottom = file.y + file.height;
   const ticks = range(1, state.quota - 1).map(size => `M${file.x + widthFor(size)} ${bottom}v5`);
   const contents = say(state.compacted ? "free" : "used");
@@ -158,16 +157,17 @@ function File({ state, view }) {
 function Values({ x, y, width, height }) {
   const columns = 32;
   const rows = 12;
-  const vertical = range(1, columns - 1).map(i => `M${x + (i * width) / columns} ${y}v${height}`);
-  const horizontal = range(1, rows - 1).map(i => `M${x} ${y + (i * height) / rows}h${width}`);
+  const columnLines = range(1, columns - 1).map(
+    i => `M${x + (i * width) / columns} ${y}v${height}`,
+  );
+  const rowLines = range(1, rows - 1).map(i => `M${x} ${y + (i * height) / rows}h${width}`);
   const motion = thing("values", { grows: "right", turn: turns.effect });
-  return html`<path class="thin" d=${[...vertical, ...horizontal].join("")} ...${motion} />`;
+  return html`<path class="thin" d=${[...columnLines, ...rowLines].join("")} ...${motion} />`;
 }
 
 // History draws a bar for the file's size after each request, and a line above them for each alarm.
-function History({ frames, view }) {
-  const past = frames.slice(0, view.step + 1).map(frame => frame.state);
-  const columns = Math.max(past.length, frames.filter(frame => !frame.state.CORRUPT).length);
+function History({ states, past, view }) {
+  const columns = Math.max(past.length, states.filter(state => !state.CORRUPT).length);
   const pitch = (view.right - view.left) / columns;
   const columnX = i => view.left + i * pitch;
   const alarmY = view.y(0.63) + 23;

@@ -5,7 +5,7 @@
 // A mark is a member, such as "S2". Without a mark, the response is highlighted.
 
 import { html } from "../vendor/preact-htm.js";
-import { Arrow, Cross, Part, classes } from "../draw.js";
+import { Arrow, Cross, Part, classes, vertical } from "../draw.js";
 import { thing } from "../motion.js";
 import { Box, boxAt } from "../requests.js";
 
@@ -131,10 +131,7 @@ function Client({ state, view, moves, mark, say }) {
   const request = boxAt(0, 20, state.request.trim());
   const response = boxAt(0, 20, state.response);
   const laneY = view.y(`S${state.asked}`) - view.halfLane;
-  const wayAt = x => [
-    { x, y: 38 },
-    { x, y: laneY },
-  ];
+  const wayAt = x => vertical(x, 38, laneY);
 
   // A response that needed no messages follows its request as closely as the labels allow.
   const isLocal = kinds.length === 0;

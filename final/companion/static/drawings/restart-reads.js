@@ -30,15 +30,14 @@ export function Reads(props) {
 }
 
 function layout(props) {
-  const { state, frames, step, width, height } = props;
+  const { state, states, past, width, height } = props;
   const stage = layoutStage(props);
-  const states = frames.slice(0, step + 1).map(frame => frame.state);
   const log = { y: 0.1 * height + 42, height: stage.wide ? 48 : 26 };
   const band = { y: 0.36 * height + 22, height: 0.13 * height };
 
   // After the last put, there is room for the two entries that a member appends when it starts.
   const isPut = entry => entry.target === "v3";
-  const slots = frames.at(-1).state.entries.findLast(isPut).index + 2;
+  const slots = states.at(-1).entries.findLast(isPut).index + 2;
   const left = stage.wide ? 80 : 6;
   const pitch = (width - left - 6) / slots;
   const after = index => left + index * pitch;
@@ -53,7 +52,7 @@ function layout(props) {
 
   // A read that waits is in two frames. Its gate is at the end of the log in the first of them.
   const reads = new Map();
-  for (const { request, result, entries } of states) {
+  for (const { request, result, entries } of past) {
     const gate = result ? reads.get(request)?.gate : entries.length;
     if (request.startsWith("get")) reads.set(request, { request, result, gate });
   }

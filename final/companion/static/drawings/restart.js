@@ -31,7 +31,7 @@ const partOf = target => ({ v3: "", consistent: "consistent-index" })[target] ??
 
 /** @param {import("../requests.js").RequestProps<Restart>} props */
 export function Drawing(props) {
-  const comparesReads = props.frames.some(frame => frame.state.request.includes("linearizable"));
+  const comparesReads = props.states.some(state => state.request.includes("linearizable"));
   if (comparesReads) return html`<${Reads} ...${props} />`;
 
   const { state, say } = props;
@@ -40,8 +40,7 @@ export function Drawing(props) {
   const applied = boxes.filter(box => !box.isMuted && box.index <= state.applied);
 
   const isRead = state.request.startsWith("get");
-  const beside = x => ({ x, y: isRead ? view.databaseY : logY, isSide: true });
-  const route = state.result && { to: beside(view.left), from: beside(view.right) };
+  const route = state.result && view.bypass(isRead ? view.databaseY : logY);
 
   return html`
     <${Exchange} ...${{ state, view }} ...${route} />
@@ -85,7 +84,7 @@ export function Drawing(props) {
 }
 
 function layout(props) {
-  const { state, frames, say } = props;
+  const { state, states, say } = props;
   const stage = layoutStage(props, "applied");
   const memoryHeight = stage.wide ? stage.height / 7 : 31;
   const databaseHeight = Math.max(memoryHeight, 47);
@@ -99,7 +98,7 @@ function layout(props) {
   const isMuted = entry => !entry.target || (entry.target === "ready" && entry.term !== term);
 
   // On a phone, the whole log fits only if the entries are flat and say no more than "v2" or "v3".
-  const last = frames.at(-1).state;
+  const last = states.at(-1);
   const shorten = entry => ({ ...entry, label: entry.target.startsWith("v") ? entry.target : "" });
   const entries = last.entries
     .map((entry, i) => state.entries[i] ?? entry)

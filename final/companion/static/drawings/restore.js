@@ -4,7 +4,7 @@
 // The marks are "backup", "cluster", "watcher", "resumes" and "canceled".
 
 import { html } from "../vendor/preact-htm.js";
-import { Arrow } from "../draw.js";
+import { Arrow, horizontal, unique } from "../draw.js";
 import { thing } from "../motion.js";
 import { Bead, Box, Glow, Label, boxAt, layoutStage, turns } from "../requests.js";
 
@@ -22,9 +22,9 @@ import { Bead, Box, Glow, Label, boxAt, layoutStage, turns } from "../requests.j
 
 /** @param {import("../pane.js").DrawingProps<Restore>} props */
 export function Drawing(props) {
-  const { state, frames, step, say } = props;
+  const { state, states, step, say } = props;
   const view = layout(props);
-  const original = frames[Math.min(step, 1)].state;
+  const original = states[Math.min(step, 1)];
   const isRestored = step > 1;
   const isSaved = put => put.revision <= view.saved;
 
@@ -73,23 +73,20 @@ export function Drawing(props) {
 
 // layout gives a column to each revision, but adds those after the bump only when it has happened.
 function layout(props) {
-  const { state, frames, height } = props;
+  const { state, states, height } = props;
   const stage = layoutStage(props);
-  const states = frames
-    .map(frame => frame.state)
-    .filter(other => other.compacted <= state.compacted);
-  const used = states.flatMap(other => [
-    other.compacted,
-    ...other.history.map(put => put.revision),
-  ]);
-  const revisions = [...new Set(used)].filter(revision => revision > 0).sort((a, b) => a - b);
+  const shown = states.filter(other => other.compacted <= state.compacted);
+  const used = shown.flatMap(other => [other.compacted, ...other.history.map(put => put.revision)]);
+  const revisions = unique(used)
+    .filter(revision => revision > 0)
+    .sort((a, b) => a - b);
   const start = stage.wide ? 165 : 0;
   const pitch = (stage.width - start) / revisions.length;
 
   return {
     ...stage,
     ...{ revisions, start, pitch },
-    saved: frames[0].state.history.at(-1).revision,
+    saved: states[0].history.at(-1).revision,
     revisionX: revision => start + (revisions.indexOf(revision) + 0.5) * pitch,
     rows: { original: 0.27 * height, restored: 0.54 * height, watcher: 0.81 * height },
     r: stage.wide ? Math.min(height / 20, pitch / 2 - 3) : 11,
@@ -192,10 +189,7 @@ function Watch({ watch, missed, view }) {
   const bead = { y: rows.restored, width: 2 * r, height: 2 * r, rx: r };
   const origin = { x, y: rows.restored + r * 1.45 };
   const onward = watch.canceled
-    ? [
-        { x, y: notice.y },
-        { x: notice.x - notice.width / 2 - 5, y: notice.y },
-      ]
+    ? horizontal(notice.y, x, notice.x - notice.width / 2 - 5)
     : [{ x, y: rows.watcher - r - 3 }];
   const motion = thing("notice", { from: [origin], turn: turns.response });
 

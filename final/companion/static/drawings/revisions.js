@@ -4,7 +4,7 @@
 // The marks are "axis", "revision" (the newest), "lease", "key NAME", and those of requests.js.
 
 import { html } from "../vendor/preact-htm.js";
-import { hue, range } from "../draw.js";
+import { hue, range, unique } from "../draw.js";
 import { thing } from "../motion.js";
 import { Bead, Box, Exchange, Glow, Label, Link, Log } from "../requests.js";
 import { bottomOf, boxAt, entriesOf, layoutLog, layoutStage, topOf, turns } from "../requests.js";
@@ -21,16 +21,12 @@ import { bottomOf, boxAt, entriesOf, layoutLog, layoutStage, topOf, turns } from
 
 /** @param {import("../requests.js").RequestProps<Revisions & import("../requests.js").LogState>} props */
 export function Drawing(props) {
-  const { state, frames, step } = props;
+  const { state, past, step } = props;
   const view = layout(props);
-  const past = frames.slice(0, step + 1).map(frame => frame.state);
   const current = view.boxes.find(box => box.step === step);
 
   // A request without an entry goes around the log.
-  const beside = x => ({ x, y: view.keyY(0), isSide: true });
-  const route = current
-    ? { to: topOf(current) }
-    : { to: beside(view.left), from: beside(view.right) };
+  const route = current ? { to: topOf(current) } : view.bypass(view.keyY(0));
 
   return html`
     <${Exchange} ...${{ state, view }} ...${route} />
@@ -43,10 +39,10 @@ export function Drawing(props) {
 }
 
 function layout(props) {
-  const { state, frames } = props;
+  const { state, states } = props;
   const stage = layoutStage(props, "entry");
-  const hasLease = frames.some(frame => frame.state.lease);
-  const lastRevision = frames.at(-1).state.revision;
+  const hasLease = states.some(other => other.lease);
+  const lastRevision = states.at(-1).revision;
   const start = stage.left + 62;
   const end = stage.right - (stage.wide ? 124 : hasLease ? 84 : 0);
   const pitch = (end - start) / lastRevision;
@@ -54,8 +50,8 @@ function layout(props) {
   return {
     ...stage,
     ...{ hasLease, lastRevision, start, end, pitch },
-    boxes: layoutLog(entriesOf(frames), state.index, stage.y(0.02) + 32, stage),
-    names: [...new Set(frames.flatMap(frame => frame.state.keys.map(key => key.name)))],
+    boxes: layoutLog(entriesOf(states), state.index, stage.y(0.02) + 32, stage),
+    names: unique(states.flatMap(({ keys }) => keys.map(key => key.name))),
     revisionX: revision => start + (revision - 0.5) * pitch,
     axisY: stage.y(0.53),
     keyY: row => stage.y(0.7 + 0.2 * row),

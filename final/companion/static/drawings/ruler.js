@@ -11,7 +11,8 @@
 // each field of the Ready by its name in lower case. "hardstate" also covers the two HardStates.
 
 import { html } from "../vendor/preact-htm.js";
-import { Cross, Part, classes, fit, hue, range, widthOf } from "../draw.js";
+import { Cross, Disc, Part, Tile } from "../draw.js";
+import { clamp, classes, fit, grown, hue, range, widthOf } from "../draw.js";
 import { thing } from "../motion.js";
 import { Bead } from "../requests.js";
 
@@ -47,12 +48,12 @@ const partHeight = 124;
 const turns = { log: 0, ready: 1 };
 
 /** @param {import("../pane.js").DrawingProps<Ruler>} props */
-export function Drawing({ state, frames, step, width, height, mark, say }) {
+export function Drawing({ state, states, step, width, height, mark, say }) {
   const marks = mark?.split(", ") ?? [state.ready?.[state.done - 1]?.name];
   const isMarked = name => marks.includes(name);
-  const view = layout(state, frames, width, height, isMarked);
+  const view = layout(state, states, width, height, isMarked);
   const shared = { state, view, isMarked, say };
-  const node = state.node ?? frames[step - 1]?.state.node; // A node that is down has no name.
+  const node = state.node ?? states[step - 1]?.node; // A node that is down has no name.
   const ReadyRow = view.wide ? Ready : PhoneReady;
 
   return html`
@@ -69,7 +70,7 @@ export function Drawing({ state, frames, step, width, height, mark, say }) {
   `;
 }
 
-function layout(state, frames, width, height, isMarked) {
+function layout(state, states, width, height, isMarked) {
   const wide = width >= 600;
   const left = wide ? 116 : 64;
 
@@ -79,7 +80,6 @@ function layout(state, frames, width, height, isMarked) {
   const hardStateWidth = showsLog || !wide ? 168 : 0.33 * width;
 
   // The ruler covers the indexes of all frames, so that each index keeps its column.
-  const states = frames.map(frame => frame.state);
   const storedIndexes = states.flatMap(({ storage }) => storage.map(([index]) => index));
   const first = Math.min(...storedIndexes);
   const last = Math.max(...storedIndexes, ...states.map(({ offset }) => offset ?? 0));
@@ -93,7 +93,7 @@ function layout(state, frames, width, height, isMarked) {
   const axisY = wide ? 48 : 38;
   const readyY = height - (wide ? partHeight + 4 : 84);
   const rowHeight = (readyY - axisY - (wide ? 24 : 12)) / 2;
-  const boxHeight = Math.max(28, Math.min(72, rowHeight / 2));
+  const boxHeight = clamp(rowHeight / 2, 28, 72);
   const upperY = axisY + Math.max(8, (rowHeight - boxHeight) / 2 - 6);
 
   return {
@@ -291,13 +291,13 @@ function EntryBox({ row, y, entry, state, view, isMarked }) {
 
 // Highlight is invisible unless it is marked, so that a box has the same outer size in every frame.
 function Highlight({ marked, width, height }) {
-  const box = { x: -5, y: -5, width: width + 10, height: height + 10, rx: 8 };
+  const box = { ...grown({ width, height }, 5), rx: 8 };
   return html`<rect class=${marked ? "marked" : "reach"} ...${box} />`;
 }
 
 function BrokenOutline({ width, height }) {
   return html`
-    <rect class="broken" x="-3" y="-3" width=${width + 6} height=${height + 6} rx="7" />
+    <rect class="broken" ...${grown({ width, height }, 3)} rx="7" />
     <${Cross} x=${width - 6} y=${height + 14} r=${5} />
   `;
 }
@@ -369,12 +369,15 @@ function HardStates({ state, view, isMarked, say }) {
     const motion = thing(`${look} ${field} ${value}`, {
       from: look === "disk" && `memory ${field} ${value}`,
     });
-    return html`
-      <g class="${look} t0" ...${motion}>
-        <rect x="3" y=${y} width=${pitch - 6} height=${height} rx="5" />
-        <text x=${pitch / 2} y=${y + height / 2 + 5} class="mid strong large">${value}</text>
-      </g>
-    `;
+    const box = { x: 3, y, width: pitch - 6, height, rx: 5 };
+    return html`<${Tile}
+      look="${look} t0"
+      text=${value}
+      font="strong large"
+      drop=${5}
+      motion=${motion}
+      ...${box}
+    />`;
   }
 
   const drawField = (field, i) => html`
@@ -396,18 +399,17 @@ function HardStates({ state, view, isMarked, say }) {
           width=${width}
           height=${storageY + height - upperY}
         />
-        ${!state.node && html`<${LostMemory} ...${{ width, height, say }} />`}
+        ${!state.node &&
+        html`<${Tile}
+          look="gone"
+          text="✕ ${say("down")}"
+          font="bad"
+          rx="5"
+          drop=${5}
+          ...${{ width, height }}
+        />`}
       </g>
       ${hardStateFields.map(drawField)}
-    </g>
-  `;
-}
-
-function LostMemory({ width, height, say }) {
-  return html`
-    <g class="gone">
-      <rect width=${width} height=${height} rx="5" />
-      <text x=${width / 2} y=${height / 2 + 5} class="mid bad">✕ ${say("down")}</text>
     </g>
   `;
 }
@@ -435,16 +437,14 @@ function Candidates({ state, view, say }) {
     `;
 
     return html`
-      <g class="candidate t0">
-        <circle cx=${x} cy=${y} r=${r} />
-        <text x=${x} y=${y + 5} class="mid strong large">${name}</text>
+      <${Disc} look="candidate t0" text=${name} font="strong large" drop=${5} ...${{ x, y, r }}>
         ${hasVote
           ? vote
           : html`
               <path class="ahead" d=${line} />
               <text ...${label} class="mid faint">${say("unsent")}</text>
             `}
-      </g>
+      <//>
     `;
   });
 }
@@ -545,12 +545,13 @@ function Entries({ name, value, width, isDone, state }) {
     const [index, term] = position.split("/t").map(Number);
     const row = index >= state.unstable?.[0][0] ? "unstable" : "storage";
     const motion = thing(`${name} ${position}`, { from: `${row} ${position}`, turn: turns.ready });
-    return html`
-      <g class="${look} ${hue(term)}" ...${motion}>
-        <rect x=${i * pitch} y="6" width=${pitch - 4} height="22" rx="4" />
-        <text x=${(i + 0.5) * pitch - 2} y="21.5" class="mid">${position}</text>
-      </g>
-    `;
+    const box = { x: i * pitch, y: 6, width: pitch - 4, height: 22, rx: 4 };
+    return html`<${Tile}
+      look="${look} ${hue(term)}"
+      text=${position}
+      motion=${motion}
+      ...${box}
+    />`;
   });
 }
 

@@ -6,7 +6,7 @@
 // A mark is the text of a box. Without a mark, the newest call is highlighted.
 
 import { html } from "../vendor/preact-htm.js";
-import { Cross, Part, classes, hue, pressable, range, sum, widthOf } from "../draw.js";
+import { Cross, Disc, Part, classes, grown, hue, pressable, range, sum, widthOf } from "../draw.js";
 import { thing } from "../motion.js";
 
 /**
@@ -349,7 +349,7 @@ function RowBox({ box, x, width, size, marked }) {
   const { height } = size;
   const radius = height / 2;
   const rx = box.rev ? radius : 5;
-  const halo = { x: -4, y: -radius - 4, width: width + 8, height: height + 8, rx: rx + 3 };
+  const halo = { ...grown({ y: -radius, width, height }, 4), rx: rx + 3 };
   const textX = (width + (box.rev ? size.beadWidth - 2 : 0)) / 2;
 
   let outline = "";
@@ -364,12 +364,12 @@ function RowBox({ box, x, width, size, marked }) {
         <text x=${textX} y="4.5" class=${classes("mid mono", box.wrong && "bad")}>${box.text}</text>
       </g>
       ${box.rev &&
-      html`
-        <g class="${box.look ?? "committed"} t0">
-          <circle cx=${radius} r=${radius - 2} />
-          <text x=${radius} y="4.5" class="mid strong">${box.rev}</text>
-        </g>
-      `}
+      html`<${Disc}
+        look="${box.look ?? "committed"} t0"
+        x=${radius}
+        r=${radius - 2}
+        text=${box.rev}
+      />`}
     </g>
   `;
 }

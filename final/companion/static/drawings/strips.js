@@ -17,26 +17,26 @@ import { thing } from "../motion.js";
  */
 
 /** @param {import("../pane.js").DrawingProps<PageStrip>} props */
-export function Drawing({ frames, step, width, height, say, go }) {
-  const view = layout(frames, width, height);
+export function Drawing({ states, step, width, height, say, go }) {
+  const view = layout(states, width, height);
 
   return html`
     <${Legend} x=${view.left} look="soft" text=${say("ink")} />
     <${Legend} x=${view.left + 160} look="gone" text=${say("rest")} />
-    ${frames.map((frame, i) => html`<${Row} strip=${frame.state} ...${{ i, step, view, go }} />`)}
+    ${states.map((strip, i) => html`<${Row} ...${{ strip, i, step, view, go }} />`)}
   `;
 }
 
 // layout puts the texts on either side of the strip, or above it on a phone. Positions within a row
 // are relative to the top of that row.
-function layout(frames, width, height) {
+function layout(states, width, height) {
   const wide = width >= 600;
   const top = wide ? 34 : 24;
   const left = wide ? 170 : 6;
   const right = width - (wide ? 155 : 6);
-  const rowHeight = Math.min((height - top) / frames.length, 96);
+  const rowHeight = Math.min((height - top) / states.length, 96);
   const stripHeight = wide ? Math.min(rowHeight - 18, 48) : Math.min(rowHeight - 21, 28);
-  const maxPages = Math.max(...frames.map(frame => frame.state.pages));
+  const maxPages = Math.max(...states.map(strip => strip.pages));
 
   return {
     width,

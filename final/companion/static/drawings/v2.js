@@ -6,7 +6,8 @@
 // watcher, "index" or "response".
 
 import { html } from "../vendor/preact-htm.js";
-import { Arrow, Cross, classes, descending, fit, sum, widthOf } from "../draw.js";
+import { Arrow, Cross, Tile } from "../draw.js";
+import { centerOf, clamp, classes, descending, fit, grown, sum, widthOf } from "../draw.js";
 import { thing } from "../motion.js";
 import { Tag } from "./board-parts.js";
 
@@ -65,10 +66,10 @@ const parentOf = path => path.slice(0, path.lastIndexOf("/")) || "/";
 const depthOf = path => (path === "/" ? 0 : path.split("/").length - 1);
 
 /** @param {import("../pane.js").DrawingProps<V2Frame>} props */
-export function Drawing({ state, frames, step, width, height, mark, say }) {
+export function Drawing({ state, past, width, height, mark, say }) {
   const { watchers = [], broken } = state;
   const [store] = state.stores;
-  const clients = state.client ? clientsOf(frames.slice(0, step + 1)) : [];
+  const clients = state.client ? clientsOf(past) : [];
   const view = layout(store, width, height);
   const requested = state.request.match(/\/[\w/]+/)?.[0];
 
@@ -94,10 +95,10 @@ export function Drawing({ state, frames, step, width, height, mark, say }) {
 }
 
 // clientsOf returns the clients in the frames, each with the modified index that its request found.
-function clientsOf(frames) {
-  return frames.flatMap(({ state: { client } }, i) => {
+function clientsOf(states) {
+  return states.flatMap(({ client }, i) => {
     if (!client) return [];
-    const [before] = frames[i - 1].state.stores;
+    const [before] = states[i - 1].stores;
     return { ...client, found: before.nodes.find(node => node.path === client.path).modified };
   });
 }
@@ -171,13 +172,6 @@ function Exchange({ state, spots, view, say }) {
 const nodeName = node => `${node.path} ${node.modified}`;
 const eventName = index => `event ${index}`;
 
-const grown = ({ x, y, width, height }, by) => ({
-  x: x - by,
-  y: y - by,
-  width: width + 2 * by,
-  height: height + 2 * by,
-});
-
 // layoutTree returns a map from each path, and from the name of each watcher or client, to its box.
 // There is a column for each depth, and a last one for the watchers and clients. Each of those gets
 // a row, as does each leaf, and a node is centered on the rows that it leads to.
@@ -218,7 +212,7 @@ function layoutTree(nodes, watchers, clients, { wide, width, treeHeight }) {
   }
 
   const watcherHeight = Math.min(wide ? 34 : 26, 0.84 * rowHeight);
-  const nodeHeight = wide ? Math.min(52, Math.max(40, 0.7 * rowHeight)) : watcherHeight;
+  const nodeHeight = wide ? clamp(0.7 * rowHeight, 40, 52) : watcherHeight;
   return new Map([
     ...nodes.map(node => place(node.path, depthOf(node.path), nodeHeight)),
     ...visitors.map(visitor => place(visitor.name, columns.length - 1, watcherHeight)),
@@ -281,10 +275,10 @@ function Client({ client, boxes, spots, view, say }) {
   const { name, expected, found, won } = client;
   const box = boxes.get(name);
   const file = boxes.get(client.path);
-  const y = box.y + box.height / 2;
-  const target = { x: file.x + file.width + 2, y: (y + 3 * (file.y + file.height / 2)) / 4 };
+  const center = centerOf(box);
+  const { y } = center;
+  const target = { x: file.x + file.width + 2, y: (y + 3 * centerOf(file).y) / 4 };
   const bend = { x: target.x + (view.wide ? 50 : 24), y };
-  const center = { x: box.x + box.width / 2, y };
   const points = won ? [{ x: box.x, y }, bend, target] : [{ x: box.x, y }, bend];
 
   const matches = expected === found;
@@ -339,7 +333,7 @@ function labelOf(node, wide) {
 
 // Node draws a file or a directory, with the indexes at which it was created and modified.
 function Node({ node, box, store, spots, view, say }) {
-  const center = { x: box.x + box.width / 2, y: box.y + box.height / 2 };
+  const center = centerOf(box);
   const isNewest = node.modified > 0 && node.modified === store.index;
   const motion = thing(nodeName(node), isNewest ? { from: "request" } : {});
 
@@ -423,12 +417,8 @@ function Delivery({ watcher, box, view, say }) {
   const width = widthOf(label) + 16;
   const x = box.x + box.width - width;
   const motion = thing(`${watcher.name} ${events}`, { from: eventName(last), turn: 2 });
-  return html`
-    <g class="committed t0" ...${motion}>
-      <rect ...${{ ...box, x, width }} rx=${box.height / 2} />
-      <text x=${x + width / 2} y=${box.y + box.height / 2 + 4.5} class="mid">${label}</text>
-    </g>
-  `;
+  const capsule = { ...box, x, width, rx: box.height / 2 };
+  return html`<${Tile} look="committed t0" text=${label} motion=${motion} ...${capsule} />`;
 }
 
 const ellipsisWidth = 18;

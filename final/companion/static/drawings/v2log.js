@@ -4,7 +4,7 @@
 // A mark is a path, an event such as "event 2", or "response".
 
 import { html } from "../vendor/preact-htm.js";
-import { Arrow, Part, classes, pathThrough, range } from "../draw.js";
+import { Arrow, Part, classes, pathThrough, range, unique, vertical } from "../draw.js";
 import { thing } from "../motion.js";
 import { Tag } from "./board-parts.js";
 import { Clock, secondsShown } from "./v2.js";
@@ -55,8 +55,8 @@ function Entry({ request, view, ...tag }) {
 
 // Writes draws a column for each write: its entry, its event, and the value that it leaves in a
 // file. Each file is a capsule, which lasts for as long as the file is in the tree.
-function Writes({ frames, step, width, height, mark, view, say }) {
-  const writes = frames.map(frame => frame.state).filter(isWrite);
+function Writes({ states, step, width, height, mark, view, say }) {
+  const writes = states.filter(isWrite);
   const stores = writes.slice(0, step + 1).map(write => write.stores[0]);
   const paths = filesOf(writes.at(-1).stores[0]).map(file => file.path);
 
@@ -115,10 +115,7 @@ function Writes({ frames, step, width, height, mark, view, say }) {
     const x = xOf(i);
     if (i > step) return html`<${Entry} look="slot" ...${{ request, x, view }} />`;
 
-    const points = [
-      { x, y: view.logBottom },
-      { x, y: eventY - 14 },
-    ];
+    const points = vertical(x, view.logBottom, eventY - 14);
     return html`
       <${Entry} look="record" ...${{ request, x, view }} />
       <${Arrow} points=${points} ...${thing(`apply ${i}`, { grows: "down" })} />
@@ -142,8 +139,8 @@ function Writes({ frames, step, width, height, mark, view, say }) {
 
 // entriesOf returns the entries that the members apply in the frames. The request of such a frame
 // begins with the member's name.
-function entriesOf(frames) {
-  return frames.flatMap(({ state }) => {
+function entriesOf(states) {
+  return states.flatMap(state => {
     const [member, ...words] = state.request.split(" ");
     const { name, index } = state.stores.at(-1);
     if (member !== name || words[0] === "get") return [];
@@ -153,10 +150,10 @@ function entriesOf(frames) {
 
 // Lock draws the log above a time axis, with a lane for each member. An arrow leads from each SYNC
 // entry to the time that it carries.
-function Lock({ state, frames, step, height, mark, view, say }) {
-  const requests = [...new Set(entriesOf(frames).map(entry => entry.request))];
-  const entries = entriesOf(frames.slice(0, step + 1));
-  const [current] = entriesOf([frames[step]]);
+function Lock({ state, states, past, height, mark, view, say }) {
+  const requests = unique(entriesOf(states).map(entry => entry.request));
+  const entries = entriesOf(past);
+  const [current] = entriesOf([state]);
   const [firstLock] = filesOf(state.stores[0]);
   const axisY = 0.3 * height;
   const laneHeight = (height - axisY) / 2;
@@ -191,10 +188,7 @@ function Lock({ state, frames, step, height, mark, view, say }) {
     const y = axisY + (i + 0.5) * laneHeight;
     const log = entries.filter(entry => entry.member === store.name);
     const x = view.secondX(1);
-    const points = [
-      { x, y: y - laneHeight + 24 },
-      { x, y: y - 24 },
-    ];
+    const points = vertical(x, y - laneHeight + 24, y - 24);
     const snapshot = html`<${Arrow} points=${points} /><text
         x=${x + 10}
         y=${y - laneHeight / 2 + 5}

@@ -12,7 +12,7 @@
 // "t0" the neutral color. The labels are defined by watchWords in ch06-storage/demo/watch_picture.go.
 
 import { html } from "../vendor/preact-htm.js";
-import { Cross, Handle, Part, classes, range } from "../draw.js";
+import { Cross, Disc, Handle, NumberLine, Part, classes, range } from "../draw.js";
 import { thing } from "../motion.js";
 
 /**
@@ -48,12 +48,12 @@ const groups = ["synced", "unsynced", "victim"];
 const firstRev = 2; // An empty store is at revision 1.
 
 /** @param {import("../pane.js").DrawingProps<WatchFrame>} props */
-export function Drawing({ state, frames, step, width, height, mark, say, go }) {
+export function Drawing({ state, states, step, width, height, mark, say, go }) {
   const { watchers = [] } = state;
-  const view = layout(state, frames, width, height);
+  const view = layout(state, states, width, height);
 
   // Changes are relative to the previous frame, provided that it shows the same store.
-  const previous = frames[step - 1]?.state;
+  const previous = states[step - 1];
   const before = previous?.follower === state.follower ? previous : undefined;
   const earlier = watcher => before?.watchers?.find(old => old.name === watcher.name);
 
@@ -69,7 +69,7 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
     <${Axis} ...${shared} />
     <${HistoryRow} before=${before} ...${shared} />
     ${groups.map(group => html`<${GroupRow} group=${group} view=${view} say=${say} />`)}
-    <${RevisionHandle} ...${{ state, frames, step, view, say, go }} />
+    <${RevisionHandle} ...${{ state, states, step, view, say, go }} />
     <${Watchers} mark=${mark} ...${shared} />
     <${StreamRow} ...${shared} />
     <${RowName}
@@ -83,13 +83,13 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
   `;
 }
 
-function layout(state, frames, width, height) {
+function layout(state, states, width, height) {
   const wide = width >= 600; // There is room for long labels.
   const roomy = wide && height >= 330; // There is also room for notes, numbers and the gauge.
   const left = wide ? 130 : 74;
 
   // A synced watcher waits one revision beyond the newest.
-  const lastRev = Math.max(...frames.map(frame => frame.state.rev)) + 1;
+  const lastRev = Math.max(...states.map(other => other.rev)) + 1;
   const revs = range(firstRev, lastRev - firstRev + 1);
   const columnWidth = (width - left) / (revs.length + 1); // The spare column holds a label.
   const x = rev => left + (rev - firstRev) * columnWidth;
@@ -138,19 +138,15 @@ function RowName({ y, name, note, ruled, view }) {
 
 // Axis draws the revisions. Its line is solid for those that are still in the history.
 function Axis({ state, view }) {
-  const y = view.axisY;
-  const oldest = Math.max(firstRev, state.compacted);
-
-  function drawNumber(rev) {
-    const look = rev > state.rev || rev < state.compacted ? "faint" : "strong";
-    return html`<text x=${view.centerX(rev)} y="14" class="mid ${look}">${rev}</text>`;
-  }
+  const { left, axisY: y } = view;
+  const from = view.x(Math.max(firstRev, state.compacted));
+  const isFaint = rev => rev > state.rev || rev < state.compacted;
+  const tickAt = rev => ({ x: view.centerX(rev), text: rev, isFaint: isFaint(rev) });
+  const ticks = view.roomy ? view.revs.map(tickAt) : [];
 
   return html`
     ${view.wide && html`<${Part} y=${y + 5} name="Revision" />`}
-    <path class="ahead" d="M${view.left} ${y}H${view.width}" />
-    <path class="drawn" d="M${view.x(oldest)} ${y}H${view.nowX}" />
-    ${view.roomy && view.revs.map(drawNumber)}
+    <${NumberLine} right=${view.width} to=${view.nowX} ...${{ y, left, from, ticks }} />
   `;
 }
 
@@ -188,9 +184,9 @@ function GroupRow({ group, view, say }) {
 }
 
 // RevisionHandle stops at the first frame of each revision of the store that is being shown.
-function RevisionHandle({ state, frames, step, view, say, go }) {
-  const stops = frames.flatMap(({ state: other }, i) => {
-    const isNewRev = other.rev !== frames[i - 1]?.state.rev;
+function RevisionHandle({ state, states, step, view, say, go }) {
+  const stops = states.flatMap((other, i) => {
+    const isNewRev = other.rev !== states[i - 1]?.rev;
     if (other.follower !== state.follower || !isNewRev) return [];
     return { step: i, x: view.x(other.rev + 1) };
   });
@@ -225,10 +221,7 @@ function Watchers({ state, watchers, earlier, mark, view, say }) {
         ${old && changedGroup && html`<${MoveArrow} from=${homeOf(old)} to=${place} r=${r} />`}
         <g transform="translate(${place.x} ${place.y})" ...${motion}>
           <circle class=${marked ? "marked" : "anchor"} r=${r + 5} />
-          <g class="follower t0">
-            <circle r=${r - 1} />
-            <text y="4.5" class="mid mono strong">${name}</text>
-          </g>
+          <${Disc} look="follower t0" r=${r - 1} text=${name} font="mono strong" />
           ${note &&
           html`
             <text x=${noteX} y="-5" class="soft">watcher</text>

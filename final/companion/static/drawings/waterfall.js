@@ -9,8 +9,20 @@
 // "upcoming", the "apply-queue" and the "last-hop". The labels about IDs belong to "row-list".
 
 import { html } from "../vendor/preact-htm.js";
-import { Arrow, Cross, Handle, Part } from "../draw.js";
-import { ascending, classes, fit, hue, range, sum, widthOf } from "../draw.js";
+import { Arrow, Cross, Handle, Part, Tile } from "../draw.js";
+import {
+  around,
+  ascending,
+  classes,
+  fit,
+  grown,
+  horizontal,
+  hue,
+  range,
+  sum,
+  vertical,
+  widthOf,
+} from "../draw.js";
 import { thing } from "../motion.js";
 import { Box, boxAt } from "../requests.js";
 import * as Server from "../server.js";
@@ -57,14 +69,14 @@ const waitLabels = {
 };
 
 /** @param {import("../pane.js").DrawingProps<Way>} props */
-export function Drawing({ state, frames, step, width, height, mark, say, go }) {
+export function Drawing({ state, states, step, width, height, mark, say, go }) {
   const { hops, at } = state;
   const happened = range(0, at + 1);
   const isMarked = i =>
     mark ? mark.split(" ").includes(hops[i].step) : i === at && !state.response;
-  const view = layout({ state, frames, width, height, isMarked, say });
+  const view = layout({ state, states, width, height, isMarked, say });
 
-  const stops = frames.flatMap(({ state: other }, i) => {
+  const stops = states.flatMap((other, i) => {
     if (other.request !== state.request) return [];
     return { step: i, x: view.afterX(other.at) };
   });
@@ -94,7 +106,7 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
   `;
 }
 
-function layout({ state, frames, width, height, isMarked, say }) {
+function layout({ state, states, width, height, isMarked, say }) {
   const { hops, term, response } = state;
   const wide = width >= 600;
   const left = wide ? 100 : 78;
@@ -104,11 +116,11 @@ function layout({ state, frames, width, height, isMarked, say }) {
   // A request that fails also gets the rows of the scene's first request, to show what it has
   // missed. A request with a term always gets the disk's row.
   const fails = hops.some(hop => hop.broken || hop.step === "refused");
-  const usedRows = [...hops, ...(fails ? frames[0].state.hops : [])].map(hop => hop.row);
+  const usedRows = [...hops, ...(fails ? states[0].hops : [])].map(hop => hop.row);
   if (term) usedRows.push("disk");
 
   // The shared data is drawn in a scene that follows a single write inside a member.
-  const isAlone = frames.every(frame => frame.state.request === state.request);
+  const isAlone = states.every(other => other.request === state.request);
   const showsData = isAlone && Boolean(term) && !usedRows.includes("client");
   if (showsData) usedRows.push("list", "database");
 
@@ -210,7 +222,7 @@ function Data({ marks, state: { hops, at }, view, say }) {
   const channel = boxAt(0, key.y, "channel" + content);
   channel.x =
     at < applied ? key.x + 110 : Math.min(view.place(applied).x, view.width - channel.width / 2);
-  const mapping = [key.x, channel.x - channel.width / 2].map(x => ({ x, y: key.y }));
+  const mapping = horizontal(key.y, key.x, channel.x - channel.width / 2);
 
   const entry = boxAt(view.place(queued).x, view.rowY("apply"), id);
   entry.x -= entry.width / 2 + 6; // The arrow into the apply loop passes to the right.
@@ -300,8 +312,8 @@ function HopBox({ i, marked, state: { request, hops, at }, view, say }) {
   const hop = hops[i];
   const { x, y, width, label } = view.place(i);
   const height = view.boxHeight;
-  const box = { x: -width / 2, y: -height / 2, width, height, rx: 5 };
-  const halo = { x: box.x - 4, y: box.y - 4, width: width + 8, height: height + 8, rx: 9 };
+  const box = { ...around(0, 0, width, height), rx: 5 };
+  const halo = { ...grown(box, 4), rx: 9 };
 
   const happened = i <= at;
   const isBroken = happened && hop.broken;
@@ -310,7 +322,7 @@ function HopBox({ i, marked, state: { request, hops, at }, view, say }) {
   if (entryLook) boxLook = "";
   else if (isBroken) boxLook = "broken";
   else if (marked) boxLook = "marked";
-  const labelLook = classes("mid", isBroken && "bad", !happened && "faint");
+  const font = classes(isBroken && "bad", !happened && "faint");
 
   // The value goes above the box, unless the arrow to the next hop leaves in that direction.
   const nextIsAbove = hops[i + 1] && view.place(i + 1).y < y;
@@ -320,7 +332,7 @@ function HopBox({ i, marked, state: { request, hops, at }, view, say }) {
     happened && label && (view.roomy || (marked && !view.showsData) || isBroken) && hop.value;
 
   const previous = view.place(Math.max(0, i - 1));
-  const route = [previous.y, y].map(y => ({ x: previous.x, y }));
+  const route = vertical(previous.x, previous.y, y);
   const motion = happened && thing(`${request} hop ${i}`, { from: route, turn: view.turnOf(i) });
   const note = happened && hop.step === "appended" && view.wide && say("carries");
 
@@ -332,10 +344,7 @@ function HopBox({ i, marked, state: { request, hops, at }, view, say }) {
       ...${motion}
     >
       ${entryLook && html`<rect class=${marked ? "marked" : "reach"} ...${halo} />`}
-      <g class=${classes(entryLook)}>
-        <rect class=${boxLook} ...${box} />
-        <text y="4.5" class=${labelLook}>${label}</text>
-      </g>
+      <${Tile} look=${entryLook} outline=${boxLook} text=${label} font=${font} ...${box} />
       ${isBroken && html`<${Cross} x=${width / 2 - 2} y=${-height / 2} />`}
       ${value && html`<text y=${valueY} class=${valueLook}>${value}</text>`}
       ${note && html`<text x=${width / 2 + 10} y="4.5" class="soft clear row-list">${note}</text>`}

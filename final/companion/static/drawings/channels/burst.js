@@ -4,9 +4,9 @@
 // the heartbeat would be if there were only one stream.
 
 import { html } from "../../vendor/preact-htm.js";
-import { Arrow, hue, range } from "../../draw.js";
+import { Arrow, Tile, horizontal, hue, point, range, vertical } from "../../draw.js";
 import { thing } from "../../motion.js";
-import { Chip, Label, Member, Message, Pipe, point } from "./parts.js";
+import { Chip, Label, Member, Message, Pipe } from "./parts.js";
 
 export function Burst(props) {
   return props.history.map(
@@ -88,7 +88,7 @@ function BurstRow({ burst, view, state, width, wide, isMarked, say }) {
         width=${width - left}
         height=${receiverY - senderY}
       />
-      <${Arrow} points=${[point(left - 8, receiverY), point(left - 8, senderY)]} />
+      <${Arrow} points=${vertical(left - 8, receiverY, senderY)} />
       <${Label} x=${left - 14} y=${middle} look="end mono" text="GET" />
     `}
     ${drawLane(burst.from, senderY)} ${drawLane(burst.to, receiverY)}
@@ -112,30 +112,21 @@ export function Race(props) {
   const arrived = Math.min(firstWaiting - large.id, large.count);
   const smallX = small.id < firstWaiting ? view.receiverX : view.senderX;
   const isShared = isMarked("shared");
-  const heartbeatRoute = [point(view.senderX, heartbeatY), point(view.receiverX, heartbeatY)];
+  const heartbeatRoute = horizontal(heartbeatY, view.senderX, view.receiverX);
 
   // A block gets a new name when it arrives, so that it travels through the pipe.
   function drawBlock(i) {
     const hasArrived = i < arrived;
     const box = hasArrived ? view.block(wire.right, i) : view.block(0, i - arrived);
-    const from = hasArrived && [point(wire.left, appendY), point(wire.right, appendY)];
+    const from = hasArrived && horizontal(appendY, wire.left, wire.right);
     const motion = thing(`block ${i} ${hasArrived}`, { from, turn: hasArrived ? i : large.count });
-    return html`
-      <g class="disk ${hue(large.term)}" ...${motion}>
-        <rect rx="3" ...${box} />
-        <${Label}
-          x=${box.x + box.width / 2}
-          y=${box.y + box.height / 2}
-          look="mid"
-          text=${wide && `${large.mib} MiB`}
-        />
-      </g>
-    `;
+    const text = wide && `${large.mib} MiB`;
+    return html`<${Tile} look="disk ${hue(large.term)}" rx="3" ...${box} ...${{ text, motion }} />`;
   }
 
   const drawStream = ({ channel, term }, y) => html`
     <${Pipe} ...${wire} y=${y} height=${24} marked=${isMarked(channel)} />
-    <${Arrow} points=${[point(wire.left, y), point(wire.right, y)]} look=${hue(term)} />
+    <${Arrow} points=${horizontal(y, wire.left, wire.right)} look=${hue(term)} />
     <${Label} x=${width / 2} y=${y - 24} look="mid" text=${isShared ? "stream" : channel} />
   `;
 

@@ -3,9 +3,9 @@
 // decoded message.
 
 import { html } from "../../vendor/preact-htm.js";
-import { Arrow, hue, pathThrough, sum } from "../../draw.js";
+import { Arrow, hue, pathThrough, point, sum, vertical } from "../../draw.js";
 import { thing } from "../../motion.js";
-import { Chip, Label, Pipe, point } from "./parts.js";
+import { Chip, Label, Pipe } from "./parts.js";
 
 const sizeOf = write => sum(write.details.fields.map(field => field.size));
 
@@ -21,8 +21,7 @@ export function Bytes(props) {
     <${Stream} ...${props} view=${view} />
     <${Label} x=${wide ? 12 : 0} y=${view.sentY} look="soft" text=${say("encodes")} />
     <${Chip} route=${[point(x, view.sentY)]} text=${sent} />
-    ${wide &&
-    view.arrows.map(([from, to]) => html`<${Arrow} points=${[point(x, from), point(x, to)]} />`)}
+    ${wide && view.arrows.map(([from, to]) => html`<${Arrow} points=${vertical(x, from, to)} />`)}
     ${view.fields.map(field => html`<${Field} ...${props} ...${{ field, view }} />`)}
     <${Label}
       x=${wide ? 12 : 0}

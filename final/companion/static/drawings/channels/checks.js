@@ -4,9 +4,10 @@
 // steps.
 
 import { html } from "../../vendor/preact-htm.js";
-import { Arrow, Cross, fit, pressable, range, widthOf } from "../../draw.js";
+import { Arrow, Cross, Tile } from "../../draw.js";
+import { around, clamp, fit, horizontal, point, pressable, range, widthOf } from "../../draw.js";
 import { thing } from "../../motion.js";
-import { Chip, Label, Message, Pipe, point } from "./parts.js";
+import { Chip, Label, Message, Pipe } from "./parts.js";
 
 const isWork = step => ["save", "raft", "writer"].includes(step);
 const isRefused = state => parseInt(state.response) >= 400;
@@ -98,12 +99,7 @@ function Gate({ state, frames, step, name, i, view, wide, isMarked, say }) {
 // Work draws a step that follows the checks.
 function Work({ state, name, i, view, isMarked, say }) {
   const { gateTop, gateBottom, pitch } = view;
-  const box = {
-    x: view.x(i) - pitch / 2 + 3,
-    y: gateTop,
-    width: pitch - 6,
-    height: gateBottom - gateTop,
-  };
+  const box = around(view.x(i), view.sender.y, pitch - 6, gateBottom - gateTop);
   const hasFailed = state.broken && i === state.details.reached;
   return html`
     <g class=${hasFailed ? "disk failing" : ""}>
@@ -137,7 +133,7 @@ function Exchange({ state, history, view, step, width, wide, say }) {
     width - 60,
   );
   const responseX = sender.x + 20 + widthOf(response, 7.4) / 2;
-  const responseStartX = Math.max(responseX, Math.min(stepX, width - responseX));
+  const responseStartX = clamp(stepX, responseX, width - responseX);
 
   // A request that was still running in an earlier frame continues from where it was.
   const running = history
@@ -157,14 +153,14 @@ function Exchange({ state, history, view, step, width, wide, say }) {
     <g class="follower t0"><circle cx=${sender.x} cy=${sender.y} r=${radius} /></g>
     <${Label} ...${sender} look="mid strong" text="S${values.sender}" />
     <g class="disk ${look}" ...${thing(`request ${step}`, { from: [start] })}>
-      <rect x=${x - 13} y=${sender.y - 9} width="26" height="18" rx="2" />
+      <rect ...${around(x, sender.y, 26, 18)} rx="2" />
       <path class="message" d="M${x - 12} ${sender.y - 8}l12 9l12 -9" />
     </g>
     ${state.response
       ? html` <${Arrow} points=${back} look=${look} reply />
           <${Chip}
             name="response ${step}"
-            route=${[point(responseStartX, responseY), point(responseX, responseY)]}
+            route=${horizontal(responseY, responseStartX, responseX)}
             text=${response}
             look="disk ${look}"
             turn=${2}
@@ -211,17 +207,17 @@ function Panic({ state, view, width, height, say }) {
   const pitch = (width - 8) / commit;
   const y = (view.belowTop + height) / 2;
 
+  function drawEntry(i) {
+    const box = { x: i * pitch, y: y - 14, width: pitch - 5, height: 28, rx: 4 };
+    const content =
+      i < last ? { look: "disk t0", text: i + 1 } : { look: "memory failing", text: "?" };
+    return html`<${Tile} ...${box} ...${content} />`;
+  }
+
   return html`
     <${Label} y=${y - 28} look="strong" text=${say("log", state.to.id)} />
     <${Label} x=${width} y=${y - 28} look="end strong bad" text=${say("commit")} />
-    ${range(0, commit).map(
-      i => html`
-        <g class=${i < last ? "disk t0" : "memory failing"}>
-          <rect x=${i * pitch} y=${y - 14} width=${pitch - 5} height="28" rx="4" />
-          <${Label} x=${(i + 0.5) * pitch - 2.5} y=${y} look="mid" text=${i < last ? i + 1 : "?"} />
-        </g>
-      `,
-    )}
+    ${range(0, commit).map(drawEntry)}
     <path class="broken" d="M${commit * pitch} ${y - 18}v36" />
     <${Label} x=${width} y=${y + 30} look="end bad" text=${fit(panic, width)} />
   `;
@@ -276,7 +272,7 @@ function Disk({ state, history, view, width, height, wide, say }) {
     const box = { x: 10, y: y - pitch / 2 + 3, width: disk.width - 20, height: pitch - 6 };
     const isSaved = !snapshot.details.syncing;
     const isKnown = isSaved && !isRefused(snapshot);
-    const delivery = [point(box.x + box.width, y), point(raft.x, y)];
+    const delivery = horizontal(y, box.x + box.width, raft.x);
     const text = [
       say("snapshot", index),
       wide && say("bytes", snapshot.to.received),
@@ -284,13 +280,13 @@ function Disk({ state, history, view, width, height, wide, say }) {
     ];
 
     return html`
-      <g
-        class=${isSaved ? "disk t0" : "memory t0"}
-        ...${thing(`file ${index}`, { grows: "right", turn: 1 })}
-      >
-        <rect rx="4" ...${box} />
-        <${Label} x=${disk.width / 2} y=${y} look="mid" text=${text.filter(Boolean).join(" · ")} />
-      </g>
+      <${Tile}
+        look=${isSaved ? "disk t0" : "memory t0"}
+        text=${text.filter(Boolean).join(" · ")}
+        rx="4"
+        motion=${thing(`file ${index}`, { grows: "right", turn: 1 })}
+        ...${box}
+      />
       ${isKnown
         ? html` <${Arrow} points=${delivery} />
             <${Chip}

@@ -3,9 +3,9 @@
 // signals in ch04-rafthttp/demo/streams_picture.go. The marks are "request" and "silence".
 
 import { html } from "../../vendor/preact-htm.js";
-import { Arrow, Cross, pathThrough } from "../../draw.js";
+import { Arrow, Cross, pathThrough, point, vertical } from "../../draw.js";
 import { thing } from "../../motion.js";
-import { Chip, Label, TimeAxis, point } from "./parts.js";
+import { Chip, Label, TimeAxis } from "./parts.js";
 
 const timeoutSeconds = 5;
 
@@ -97,7 +97,7 @@ function Request({ request, i, requests, opened, view, isMarked }) {
   const pause = seconds - (requests[i - 1]?.seconds ?? -Infinity);
   const hasRoom = i === 0 || (!view.hasChart && x - view.x(seconds - pause) > 42);
   const look = request === opened[0] ? "t0" : "failing";
-  const points = [point(x, view.readerY), point(x, view.writerY + 2)];
+  const points = vertical(x, view.readerY, view.writerY + 2);
 
   // When the view zooms out, the early requests all slide at the same time.
   const turn = view.hasChart && seconds < timeoutSeconds ? 0 : seconds;
@@ -138,7 +138,7 @@ function Request({ request, i, requests, opened, view, isMarked }) {
 function Write({ seconds, cutAt, view }) {
   const x = view.x(seconds);
   const isLost = seconds > cutAt;
-  const points = [point(x, view.writerY), point(x, (isLost ? view.middle : view.readerY) - 2)];
+  const points = vertical(x, view.writerY, (isLost ? view.middle : view.readerY) - 2);
   return html`
     <g ...${thing(`write ${seconds}`, { grows: "down", turn: seconds })}>
       <${Arrow} points=${points} look=${isLost ? "failing" : "t0"} reply />

@@ -2,8 +2,8 @@
 // waits in raft does not hold up the other messages.
 
 import { html } from "../../vendor/preact-htm.js";
-import { Arrow } from "../../draw.js";
-import { Chip, Label, Member, Message, Pipe, point } from "./parts.js";
+import { Arrow, point } from "../../draw.js";
+import { Chip, Label, Member, Message, Pipe } from "./parts.js";
 
 export function Inbox(props) {
   const { state, messages, width, height, wide, say } = props;

@@ -3,9 +3,10 @@
 // The marks are the names of channels, "dropped", "member N" and "calls N".
 
 import { html } from "../../vendor/preact-htm.js";
-import { Arrow, Cross, classes, hue, pathThrough } from "../../draw.js";
+import { Arrow, Cross } from "../../draw.js";
+import { classes, horizontal, hue, pathThrough, point, vertical } from "../../draw.js";
 import { thing } from "../../motion.js";
-import { Call, Chip, Label, Member, Message, Pipe, point } from "./parts.js";
+import { Call, Chip, Label, Member, Message, Pipe } from "./parts.js";
 
 const streams = ["stream msgapp", "stream message"];
 
@@ -99,7 +100,7 @@ function Side(props) {
 function Report({ state, side, own, view, step, wide, isMarked, say }) {
   const x = side.center;
   const call = own.calls.find(call => !call.startsWith("Process"));
-  const points = [point(x, view.transportTop), point(x, view.raftBottom)];
+  const points = vertical(x, view.transportTop, view.raftBottom);
 
   if (call) {
     const route = [points[0], point(x, view.raftY)];
@@ -130,7 +131,7 @@ function Network({ state, view, width, wide, isMarked, say }) {
   const x = width / 2;
   const asks = ["active", "inactive"].includes(state.to.status);
   const isRefused = !streams.some(name => state.open.includes(name));
-  const request = [point(receiver.inner, transportTop), point(sender.inner, transportTop)];
+  const request = horizontal(transportTop, receiver.inner, sender.inner);
   const grows = sender.x < receiver.x ? "left" : "right";
 
   function drawChannel([name, y]) {
@@ -174,7 +175,7 @@ function Journey({ state, message, view, width, wide, isMarked, say }) {
   const y = view.channelY[message.channel] ?? view.channelY.pipeline;
   const hasArrived = message.fate === "arrived";
 
-  const points = [point(sender.outer, raftBottom), point(sender.outer, y)];
+  const points = vertical(sender.outer, raftBottom, y);
   if (hasArrived) points.push(point(receiver.outer, y), point(receiver.outer, raftBottom));
   else points.push(point(hasChannel ? width / 2 : sender.center, y));
 

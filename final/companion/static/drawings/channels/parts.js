@@ -1,10 +1,8 @@
 // This module holds the parts that the views of the transport share.
 
 import { html } from "../../vendor/preact-htm.js";
-import { hue, range, widthOf } from "../../draw.js";
+import { Tile, around, hue, range, widthOf } from "../../draw.js";
 import { thing } from "../../motion.js";
-
-export const point = (x, y) => ({ x, y });
 
 // Label draws a text that is vertically centered on y.
 export function Label({ x = 0, y, look, text }) {
@@ -32,14 +30,10 @@ export function Pipe({ left, right, y, height = 12, closed, marked }) {
 export function Chip({ name, route, text, look = "value", marked, turn }) {
   const { x, y } = route.at(-1);
   const width = widthOf(text, 7.4) + 14;
-  const box = { x: x - width / 2, y: y - 11, width, height: 22 };
+  const box = around(x, y, width, 22);
   const motion = name && thing(name, { from: route.slice(0, -1), turn });
-  return html`
-    <g class=${marked ? "" : look} ...${motion}>
-      <rect class=${marked ? "marked" : ""} rx="4" ...${box} />
-      <${Label} x=${x} y=${y} look="mid" text=${text} />
-    </g>
-  `;
+  const style = marked ? { outline: "marked" } : { look };
+  return html`<${Tile} rx="4" ...${style} ...${box} ...${{ text, motion }} />`;
 }
 
 // Message draws the first message of a batch as a chip. It is red if it is lost or does harm.

@@ -2,9 +2,9 @@
 // The details are the memberLogs in ch04-rafthttp/demo/raft_picture.go. The marks are indexes.
 
 import { html } from "../../vendor/preact-htm.js";
-import { Arrow, hue, pathThrough } from "../../draw.js";
+import { Arrow, around, grown, hue, pathThrough, point } from "../../draw.js";
 import { thing } from "../../motion.js";
-import { Chip, Label, point } from "./parts.js";
+import { Chip, Label } from "./parts.js";
 
 export function Repair(props) {
   const view = layout(props);
@@ -14,8 +14,8 @@ export function Repair(props) {
 }
 
 // layout puts the leader between its followers, so that its messages cross no other log.
-function layout({ frames, width, height, wide }) {
-  const last = frames.findLast(frame => frame.state.view === "repair").state;
+function layout({ states, width, height, wide }) {
+  const last = states.findLast(state => state.view === "repair");
   const left = 76;
   const pitch = (width - left) / last.details[0].entries.length;
   const size = { width: pitch - (wide ? 12 : 4), height: wide ? 44 : 26 };
@@ -36,20 +36,11 @@ function Log({ state, history, log, row, view, width, wide, isMarked, say }) {
   const edge = Math.sign(y - leaderY) * (size.height / 2 + 3);
 
   function drawEntry({ index, term, text }) {
-    const box = { x: x(index) - size.width / 2, y: y - size.height / 2, ...size };
+    const box = around(x(index), y, size.width, size.height);
     const start = point(x(index), leaderY + edge);
     const halfway = point(x(index), (leaderY + y) / 2);
     const isHighlighted = isMarked(String(index)) && isBehind;
-    const highlight =
-      isHighlighted &&
-      html`<rect
-        class="marked"
-        x=${box.x - 5}
-        y=${box.y - 5}
-        width=${box.width + 10}
-        height=${box.height + 10}
-        rx="8"
-      />`;
+    const highlight = isHighlighted && html`<rect class="marked" ...${grown(box, 5)} rx="8" />`;
 
     if (index > log.entries.length) {
       return html`

@@ -3,9 +3,10 @@
 // restore channels. The marks are the names of channels, and "dropped".
 
 import { html } from "../../vendor/preact-htm.js";
-import { Arrow, Cross, hue, pathThrough, pressable, range } from "../../draw.js";
+import { Arrow, Cross } from "../../draw.js";
+import { around, hue, pathThrough, point, pressable, range, vertical } from "../../draw.js";
 import { thing } from "../../motion.js";
-import { Call, Chip, Label, Member, Message, Pipe, point } from "./parts.js";
+import { Call, Chip, Label, Member, Message, Pipe } from "./parts.js";
 
 const channels = [
   {
@@ -160,7 +161,7 @@ function Queue({ channel, length, term, y, view, wide, say }) {
 // Dropped draws a message that finds the first channel's queue full.
 function Dropped({ message, view, wide, isMarked, say }) {
   const x = view.queue.left - 8;
-  const fall = [point(x, view.rowY(0)), point(x, view.droppedY - 12)];
+  const fall = vertical(x, view.rowY(0), view.droppedY - 12);
   const route = [view.source, fall[0], point(x + 10, view.droppedY)];
   return html`
     <${Arrow} points=${fall} look="failing" />
@@ -201,7 +202,7 @@ function Switch({ state, frames, channel, y, view, wide, say, go }) {
   return html`
     ${isCut && html`<${Cross} x=${view.wire.right - 12} y=${y} r=${6} />`}
     <g class="control" ...${pressable(`${action} ${channel.name}`, () => go(target))}>
-      <rect class="reach" x=${x - 40} y=${y - 22} width="80" height="44" />
+      <rect class="reach" ...${around(x, y, 80, 44)} />
       <${Chip} route=${[point(x, y)]} text=${action} look="committed t0" />
     </g>
   `;

@@ -2,9 +2,9 @@
 // The details hold a sample per tick for each member; see ch04-rafthttp/demo/raft_picture.go.
 
 import { html } from "../../vendor/preact-htm.js";
-import { Arrow, classes, hue, pathThrough, range } from "../../draw.js";
+import { Arrow, Disc, classes, hue, pathThrough, point, range, vertical } from "../../draw.js";
 import { thing } from "../../motion.js";
-import { Label, TimeAxis, point } from "./parts.js";
+import { Label, TimeAxis } from "./parts.js";
 
 const ticksPerSecond = 10;
 const laneLooks = { leader: "leads", candidate: "asks", "pre-candidate": "asks" };
@@ -23,7 +23,7 @@ export function Stall(props) {
   const isUp = healthy[0].role !== "down";
   const look = hue(leader[0].term);
   const isDeposed = leader.at(-1).role !== "leader";
-  const reply = [point(nowX, stalledY - view.radius), point(nowX, leaderY + view.radius + 3)];
+  const reply = vertical(nowX, stalledY - view.radius, leaderY + view.radius + 3);
 
   // The leader sends each heartbeat to both followers, and the healthy one gets it immediately.
   function drawHeartbeat(tick) {
@@ -124,13 +124,18 @@ function Lane({ samples, i, view, say }) {
       <path class="drawn" d="M${view.x(timeoutTick)} ${y}v-22" />
       <${Label} x=${view.x(timeoutTick)} y=${y - 34} look="mid" text=${say("election")} />
     `}
-    <g class="${role.replace("pre-", "")} ${hue(term)}" ...${thing(`member ${i}`)}>
-      <circle cx=${x} cy=${y} r=${view.radius} />
-      <${Label} x=${x} y=${y} look="mid strong large" text="S${i + 1}" />
+    <${Disc}
+      look="${role.replace("pre-", "")} ${hue(term)}"
+      r=${view.radius}
+      text="S${i + 1}"
+      font="strong large"
+      motion=${thing(`member ${i}`)}
+      ...${{ x, y }}
+    >
       <g>
         <${Label} x=${labelX} y=${y - 8} look="strong" text=${say(role)} />
         <${Label} x=${labelX} y=${y + 9} look="soft" text=${term > 0 && say("term", term)} />
       </g>
-    </g>
+    <//>
   `;
 }

@@ -2,9 +2,9 @@
 // The details are the announced size. The marks are "snapshot", "stream message" and "calls N".
 
 import { html } from "../../vendor/preact-htm.js";
-import { Arrow, hue, range } from "../../draw.js";
+import { Arrow, horizontal, hue, point, range, vertical } from "../../draw.js";
 import { thing } from "../../motion.js";
-import { Chip, Label, Member, Message, Pipe, point } from "./parts.js";
+import { Chip, Label, Member, Message, Pipe } from "./parts.js";
 
 // A database is drawn as this many slices of equal size.
 const sliceCount = 10;
@@ -38,19 +38,19 @@ export function Transfer(props) {
       ${heartbeat &&
       html`
         <${Arrow}
-          points=${[point(senderX, streamY), point(receiverX - 54, streamY)]}
+          points=${horizontal(streamY, senderX, receiverX - 54)}
           look=${hue(heartbeat.term)}
         />
         <${Message}
           message=${heartbeat}
-          route=${[point(senderX, streamY), point(receiverX, streamY)]}
+          route=${horizontal(streamY, senderX, receiverX)}
           wide=${wide}
         />
       `}
     </g>
     <${Pipe} ...${wire} y=${postY} height=${36} marked=${isMarked("snapshot")} />
     <${Arrow}
-      points=${[point(wire.left - 14, postY), point(wire.right + 14, postY)]}
+      points=${horizontal(postY, wire.left - 14, wire.right + 14)}
       look=${hasFailed ? "failing" : hue(snapshot.term)}
     />
     <${Label}
@@ -162,7 +162,7 @@ function Calls({ state, own, x, turn, view, step, wide, isMarked }) {
   if (!call) return null;
 
   const text = wide ? call : call.match(/Process|SnapshotF\w+/)[0];
-  const route = [point(x, view.bottom), point(x, view.callY)];
+  const route = vertical(x, view.bottom, view.callY);
   return html`<${Chip}
     name="${call} in frame ${step}"
     ...${{ text, route, look, marked, turn }}

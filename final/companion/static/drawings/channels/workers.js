@@ -3,9 +3,9 @@
 // the URL, "dropped" and "calls 1".
 
 import { html } from "../../vendor/preact-htm.js";
-import { Arrow, hue, pathThrough, range } from "../../draw.js";
+import { Arrow, around, hue, pathThrough, point, range } from "../../draw.js";
 import { thing } from "../../motion.js";
-import { Call, Chip, Label, Member, Message, point } from "./parts.js";
+import { Call, Chip, Label, Member, Message } from "./parts.js";
 
 export function Workers(props) {
   const { state, messages, history, height, step, wide, isMarked, say } = props;
@@ -125,10 +125,8 @@ function Worker({ i, waiting, view, wide, isMarked, say }) {
     <path class=${message ? "drawn" : "thin"} d=${pathThrough(line)} />
     <rect
       class=${message && isMarked("pipeline") ? "marked" : "record"}
-      x=${x - width / 2}
-      y=${y - height / 2}
       rx="8"
-      ...${{ width, height }}
+      ...${around(x, y, width, height)}
     />
     <${Label} x=${x} y=${y - 14} look="mid soft" text=${wide && `goroutine ${i + 1}`} />
     ${message

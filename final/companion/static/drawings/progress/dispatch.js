@@ -3,9 +3,9 @@
 // "term", "lead", "log" and "result".
 
 import { html } from "../../vendor/preact-htm.js";
-import { Arrow, hue, range } from "../../draw.js";
+import { Arrow, Disc, around, horizontal, hue, point, range } from "../../draw.js";
 import { thing } from "../../motion.js";
-import { Chip, Label, point } from "../channels/parts.js";
+import { Chip, Label } from "../channels/parts.js";
 import { headerOf, roleNames, sentSince } from "./parts.js";
 
 const roles = ["follower", "candidate", "leader"];
@@ -52,13 +52,7 @@ function layout({ width, height }) {
     gap,
     boxWidth,
     x,
-    box: (column, y, height) => ({
-      x: x(column) - boxWidth / 2,
-      y: y - height / 2,
-      width: boxWidth,
-      height,
-      rx: 8,
-    }),
+    box: (column, y, height) => ({ ...around(x(column), y, boxWidth, height), rx: 8 }),
     caseHeight: wide ? 52 : 38,
     stateHeight: height * 0.24,
     y: {
@@ -76,7 +70,7 @@ function Timer({ state, step, view, marks }) {
   const pitch = Math.min(22, (view.boxWidth - 24) / state.ticks);
   const { left, y } = view;
   const look = marks.has("timer") ? "marked" : "record";
-  const arrow = [point(left + state.ticks * pitch, y.input), point(view.x(1) - 72, y.input)];
+  const arrow = horizontal(y.input, left + state.ticks * pitch, view.x(1) - 72);
   const drawTick = i =>
     html`<rect
       class=${look}
@@ -161,10 +155,7 @@ function State({ role, i, view, node, before, say }) {
     <${Label} x=${view.x(i)} y=${box.y + 13} look="mid strong" text=${roleNames[role]} />
     ${i > 0 &&
     html`
-      <${Arrow}
-        points=${[point(box.x - view.gap, y), point(box.x, y)]}
-        opacity=${isEntered ? 1 : 0.25}
-      />
+      <${Arrow} points=${horizontal(y, box.x - view.gap, box.x)} opacity=${isEntered ? 1 : 0.25} />
       <${Label}
         x=${box.x - view.gap / 2}
         y=${y - 14}
@@ -183,10 +174,7 @@ function Token({ row, i, view, marks }) {
   return html`
     <g ...${thing(`node ${row.name}`, { turn: 2 })}>
       <circle class=${marks.has(row.name) ? "marked" : "anchor"} cx=${x} cy=${y} r=${radius + 6} />
-      <g class="${row.role} ${hue(row.term)}">
-        <circle cx=${x} cy=${y} r=${radius} />
-        <${Label} x=${x} y=${y} look="mid strong" text=${row.name} />
-      </g>
+      <${Disc} look="${row.role} ${hue(row.term)}" r=${radius} text=${row.name} ...${{ x, y }} />
     </g>
   `;
 }

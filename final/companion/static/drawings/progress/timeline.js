@@ -3,20 +3,20 @@
 // Its own marks are "reads", "lease" and "heard".
 
 import { html } from "../../vendor/preact-htm.js";
-import { Arrow, Cross, classes, descending, hue, pathThrough, range, widthOf } from "../../draw.js";
+import { Arrow, Cross } from "../../draw.js";
+import { classes, descending, hue, pathThrough, point, range, widthOf } from "../../draw.js";
 import { thing } from "../../motion.js";
-import { Chip, Label, point } from "../channels/parts.js";
+import { Chip, Label } from "../channels/parts.js";
 import { headerOf, roleNames, sentSince } from "./parts.js";
 
 const laneLooks = { leader: "committed", follower: "disk" };
 const maxReads = 4;
 
 export function Timeline(props) {
-  const { state, frames, step } = props;
-  const states = frames.slice(0, step + 1).map(frame => frame.state);
-  const flights = flightsOf(states, state.topic);
-  const view = layout(props, states, flights);
-  const shared = { ...props, states, view };
+  const { state, past, step } = props;
+  const flights = flightsOf(past, state.topic);
+  const view = layout(props, flights);
+  const shared = { ...props, view };
   const Status = state.topic === "reads" ? LogEnd : Leadership;
 
   return html`
@@ -35,16 +35,14 @@ export function Timeline(props) {
 // flightsOf returns the messages, each with the steps at which it was sent and at which it ended.
 // A scene about reads shows other messages only while they are new. Of similar messages that are
 // sent in one step, only the last is kept.
-function flightsOf(states, topic) {
+function flightsOf(past, topic) {
   const flights = new Map();
-  states.forEach((state, sent) => {
-    for (const line of sentSince(states[sent - 1], state)) {
-      const ended = states.findIndex((later, i) => i > sent && !later.waiting?.includes(line));
+  past.forEach((state, sent) => {
+    for (const line of sentSince(past[sent - 1], state)) {
+      const ended = past.findIndex((later, i) => i > sent && !later.waiting?.includes(line));
       const fate =
-        ended < 0
-          ? "waiting"
-          : ["arrived", "lost"].find(list => states[ended][list]?.includes(line));
-      const isNew = ended === states.length - 1 || sent >= states.length - 2;
+        ended < 0 ? "waiting" : ["arrived", "lost"].find(list => past[ended][list]?.includes(line));
+      const isNew = ended === past.length - 1 || sent >= past.length - 2;
       const isOnTopic = topic !== "reads" || /round|ReadIndex/.test(line);
       if (!fate || !(isNew || isOnTopic)) continue;
 
@@ -56,14 +54,14 @@ function flightsOf(states, topic) {
   return [...flights.values()];
 }
 
-function layout({ state, step, width, height }, states, flights) {
+function layout({ state, past, step, width, height }, flights) {
   const wide = width >= 600;
 
   // Go back far enough to show what caused the messages that have just arrived, but not beyond the
   // start of a new cluster, where the terms begin again.
   const causes = flights.filter(flight => flight.ended === step).map(flight => flight.sent - 1);
-  const start = states.findLastIndex(
-    (s, i) => i === 0 || s.rows.some((row, lane) => row.term < states[i - 1].rows[lane].term),
+  const start = past.findLastIndex(
+    (s, i) => i === 0 || s.rows.some((row, lane) => row.term < past[i - 1].rows[lane].term),
   );
   const first = Math.max(start, Math.min(step - (wide ? 6 : 2), ...causes));
 
@@ -87,9 +85,9 @@ function layout({ state, step, width, height }, states, flights) {
 }
 
 // spansOf returns the visible periods during which valueOf(state) stays the same and is truthy.
-function spansOf({ states, view }, valueOf) {
+function spansOf({ past, view }, valueOf) {
   const spans = [];
-  states.forEach((state, at) => {
+  past.forEach((state, at) => {
     const value = valueOf(state);
     if (at === 0 || value !== spans.at(-1).value) spans.push({ value, state, from: at });
     spans.at(-1).to = at + 1;
@@ -145,8 +143,8 @@ function Lane(props) {
 }
 
 // Ticks draws a comb above each step in which time has passed at a node.
-function Ticks({ states, view }) {
-  return states.map(({ ticks, before }, at) => {
+function Ticks({ past, view }) {
+  return past.map(({ ticks, before }, at) => {
     if (!ticks || at < view.first) return null;
     const teeth = range(0, ticks).map(i => `M${view.x(at) + 5 * (i - ticks / 2)} 21v8`);
     return html`
@@ -240,8 +238,8 @@ function labelOf({ line, type, term, reply }, say) {
 
 // Reads draws the latest reads above the lanes. A line ties each end of a bar to the read's node.
 function Reads(props) {
-  const { states, step, view, marks, say } = props;
-  const names = new Set(states.flatMap(state => state.rows.flatMap(row => row.reads ?? [])));
+  const { past, step, view, marks, say } = props;
+  const names = new Set(past.flatMap(state => state.rows.flatMap(row => row.reads ?? [])));
   const laneOf = (name, state) => state.rows.findIndex(row => row.reads?.includes(name));
   const reads = [...names].flatMap(name =>
     spansOf(props, state => laneOf(name, state) >= 0 && name),
@@ -250,7 +248,7 @@ function Reads(props) {
   return reads.slice(-maxReads).map(({ value: name, state, from, to, x, width }, i, shown) => {
     const lane = laneOf(name, state);
     const y = (maxReads - shown.length + i + 0.6) * view.readPitch;
-    const node = states[to]?.rows[lane];
+    const node = past[to]?.rows[lane];
     const outcome = node ? say("answered", node.answered[name]) : say("waits");
     const ties = [from, to]
       .filter(at => at >= view.first && at <= step)
