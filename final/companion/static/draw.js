@@ -1,10 +1,11 @@
 // This module holds the helpers and small parts that the pictures share. The larger shared
-// components are in ring.js, logs.js and lanes.js.
+// components are in ring.js, logs.js, lanes.js and requests.js.
 //
 // A component is a pure function from plain values to a piece of an <svg class="picture">. All
 // sizes are in pixels, and the origin is the upper left corner. The y coordinate of a text is its
 // baseline, so a text that is centered on y is drawn 4.5 or 5 pixels below it. Nodes are identified
-// by their position in the list of nodes. Part 4 of look.css explains what the shapes mean.
+// by their position in the list of nodes. A "look" is a list of CSS classes, such as "disk t1".
+// Part 4 of look.css explains what the classes and the shapes mean.
 
 import { html, useLayoutEffect, useRef, useState } from "./vendor/preact-htm.js";
 import { thing } from "./motion.js";
@@ -29,8 +30,7 @@ export const sum = numbers => numbers.reduce((total, n) => total + n, 0);
 
 export const unique = values => [...new Set(values)];
 
-// clamp returns the value that is closest to the given one, and between low and high. If high is
-// less than low, it returns low.
+// clamp limits a value to the range from low to high. If high is less than low, it returns low.
 export const clamp = (value, low, high) => Math.max(low, Math.min(value, high));
 
 // ascending and descending return a comparison function that sorts items by a key. The key may be
@@ -83,7 +83,7 @@ export function pointerIn(element, event) {
 
 // ---------- Geometry ----------
 //
-// A box is the attributes of a <rect>: the x and y of its upper left corner, its width and height.
+// Here a box holds the attributes of a <rect>: x and y for its upper left corner, width and height.
 
 export const point = (x, y) => ({ x, y });
 
@@ -138,8 +138,8 @@ export function Tile(props) {
   `;
 }
 
-// Disc draws a circle around x, y with a line of text in its middle. It gets a second circle if
-// halo, the distance between the two, is set. The other props are as in Tile.
+// Disc draws a circle around x, y with a line of text in its middle. If halo is set, a second
+// circle surrounds the first at that distance. The other props are as in Tile.
 export function Disc(props) {
   const { x = 0, y = 0, r, halo, text, look, font = "strong", drop = 4.5 } = props;
 
@@ -234,9 +234,9 @@ export function Part({ y, name, note, rule, width }) {
   `;
 }
 
-// Handle draws the slider of a picture: a pill at x, y with a line down to bottom. Each of its
-// stops is an {x, step} pair, and dragging the pill calls go with the step of the nearest stop.
-// The arrow keys are handled by the page.
+// Handle draws the slider of a picture, which is a pill at x, y with a line down to the y
+// coordinate bottom. Each of its stops is an {x, step} pair, and dragging the pill calls go with
+// the step of the nearest stop. The arrow keys are handled by the page.
 export function Handle({ x, y, bottom, label, stops, width, step, go }) {
   const halfWidth = 22 + widthOf(label, 7.4, 14) / 2;
   const center = clamp(x, halfWidth, width - halfWidth); // Stay inside the picture.

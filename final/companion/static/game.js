@@ -4,7 +4,7 @@
 //   playing    The player chooses moves.
 //   showing    Moves play by themselves: a shared solution, the final read, or the replay.
 //   ready      The damage is done, and the player is about to read x.
-//   won        The harm is on display.
+//   won        The board shows the lost write.
 //   stopped    The replay has paused where the rule takes effect.
 //   finished   The replay is over, and the rule is explained.
 //   ending     The last level is over, and the board sums up the whole game.
@@ -80,7 +80,7 @@ function sentenceAfter(run, count) {
 // ---------- Showing a run ----------
 
 // advance animates the steps up to the given one. The more there are, the faster they go. It calls
-// onArrival whenever the board has come to rest at a step.
+// onArrival whenever the board has stopped at a step.
 async function advance(end, isWanted, onArrival) {
   const speed = Math.max(1.5, (end - state.step) / 2);
   while (isWanted() && state.step < end) {

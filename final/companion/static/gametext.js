@@ -76,8 +76,8 @@ function newsAt(run, step) {
   ].filter(Boolean);
 }
 
-// summaryOf tells the last few things that happened between two steps. If there is no news, it uses
-// the recording's own sentences.
+// summaryOf describes the last few things that happened between two steps. If there is no news, it
+// uses the recording's own sentences.
 export function summaryOf(run, from, to) {
   const news = range(from + 1, to - from).flatMap(step => newsAt(run, step));
   const notable = run.steps.slice(from + 1, to + 1).filter(step => !step.routine);

@@ -1,4 +1,4 @@
-// This module gives the front door a cluster to talk to: either the one that is running, or a
+// This module gives the home page a cluster to talk to: either the one that is running, or a
 // recording of one. Both have the same four methods.
 
 import { ask, poll } from "./live-ask.js";

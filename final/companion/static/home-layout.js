@@ -1,4 +1,4 @@
-// This module decides where everything on the front door's map goes. On a wide screen the write
+// This module decides where everything on the home page's map goes. On a wide screen the write
 // travels in a loop, out along the top row and back along the bottom row. On a narrow screen it
 // travels down a single column.
 

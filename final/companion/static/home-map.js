@@ -1,5 +1,5 @@
-// This module draws the front door's map from the state in home.js. The map has eight stations, one
-// for each lesson, and the write leaves a copy of itself at each station that it has passed.
+// This module draws the map on the home page from the state in home.js. The map has eight stations,
+// one for each lesson, and the write leaves a copy of itself at each station that it has passed.
 
 import { html } from "./vendor/preact-htm.js";
 import { Cross, classes, fit, hue, range, widthOf } from "./draw.js";

@@ -1,6 +1,6 @@
-// This module runs the front door, a tour in which the reader sends a put, watches it in slow
-// motion, kills the leader, and reads the key back. It owns the state. home-cluster.js talks to the
-// cluster, home-map.js draws the state, and motion.js animates each change.
+// This module runs the home page, which is a tour in which the reader sends a put, watches it in
+// slow motion, kills the leader, and reads the key back. It owns the state. home-cluster.js talks
+// to the cluster, home-map.js draws the state, and motion.js animates each change.
 
 import { html, render } from "./vendor/preact-htm.js";
 import { $, recall } from "./page.js";

@@ -24,7 +24,7 @@
  * @param {boolean} [options.fleeting] Whether the thing belongs to just one frame, as the arrow of a
  *   message does. It then disappears as soon as the next motion begins.
  * @param {boolean} [options.concludes] Whether the thing reports a change, as a response does. The
- *   rest of the picture then changes when the thing sets out, instead of when it has arrived.
+ *   rest of the picture then changes when the thing starts to move, instead of when it has arrived.
  * @param {number} [options.turn] Things with a higher turn start when the others have arrived.
  *
  * @typedef {"right"|"left"|"down"|"up"} Direction

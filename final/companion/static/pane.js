@@ -27,7 +27,8 @@ import { inWords } from "./raftrun.js";
  * @property {State[]} past The states up to and including the current one.
  * @property {number} width In pixels.
  * @property {number} height In pixels.
- * @property {string} [mark] What the walk's cue wants highlighted. It may be empty.
+ * @property {string} [mark] What to highlight, which may be empty. It comes from the current cue,
+ *   which is a link in the text of a lesson or a walk that selects a frame.
  * @property {(key: string, ...values: any[]) => string} say Returns one of the scene's texts, with
  *   each {} replaced by the next value.
  * @property {(step: number) => void} go Shows another frame.

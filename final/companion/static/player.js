@@ -3,8 +3,9 @@
 // pane.js draws the state, motion.js animates the difference, and code.js shows the matching code.
 //
 // A place identifies a run, which is either a simulation of Raft or the recorded frames of a scene.
-// Package playground lists the parts of a place. A scene is loaded whole. A cluster that runs on
-// its own has no end, so only a window of its steps is loaded, which moves along with the reader.
+// An act is a command that the reader adds to a simulation, such as crashing a node. Package
+// playground lists the parts of a place. A scene is loaded whole. A cluster that runs on its own
+// has no end, so only a window of its steps is loaded, which moves along with the reader.
 
 import { $, $$, onKey } from "./page.js";
 import { html, render } from "./vendor/preact-htm.js";
@@ -176,8 +177,8 @@ const retryMillis = 2000;
 
 // open shows a step of the run at a place, and loads the run if necessary. The default step is that
 // of the run's last act or of its failure. The option "moves" chooses the step by its number of
-// moves instead, "playing" plays on from there, and "keepsCode" leaves the code of the current
-// section on display. It reports whether it succeeded.
+// moves instead, "playing" continues playback from there, and "keepsCode" leaves the code of the
+// current section on display. It reports whether it succeeded.
 async function open(place, step, options = {}) {
   const { fromAddress, moves } = options;
   const isLatest = beginMove();
@@ -271,7 +272,7 @@ function seek(moves, playing = false, place = state.place) {
 // A tick lasts long enough to follow its messages. Without any, there is nothing to wait for.
 const tickMillis = { busy: 800, idle: 110 };
 
-// clock is the Animation that times the current tick. Like all animations, it rests while the page
+// clock is the Animation that times the current tick. Like all animations, it pauses while the page
 // is hidden.
 let clock = null;
 
@@ -281,7 +282,7 @@ function stopClock() {
 }
 
 // playTick shows a step, lets all its messages travel at the same time, and continues at the next
-// tick. It also stops by at each act, and pauses at a violation.
+// tick. It also shows each act in between, and pauses at a violation.
 function playTick(step) {
   const { run } = state;
   const isLatest = beginMove();

@@ -360,8 +360,8 @@ function layoutColumns({ run, rows, marked, width }) {
   const hasPreVote = run.lanes.some(lane => lane.spans.some(span => span.role === "pre-candidate"));
   const left = hasPreVote ? 100 : 80;
 
-  // In a narrow picture, the states give way if the marked entry would otherwise shrink to a tick,
-  // or if there is a remark and they are empty or the logs are long.
+  // In a narrow picture, the states are omitted if the marked entry would otherwise shrink to a
+  // tick. They are also omitted to make room for a remark, if they are empty or the logs are long.
   const hasRemarks = rows.some(row => row.remark);
   const marksOldEntry = rows.some(row => row.entries.at(-1)?.index > marked?.index + 1);
   const yieldsToRemarks = marked?.index > 2 || !rows.some(row => row.state);
@@ -371,7 +371,7 @@ function layoutColumns({ run, rows, marked, width }) {
   const room = width - left - stateWidth - 10;
 
   // The width of a column suits the longest log of the run, so that entries stay in place. The
-  // columns that are still empty give way to the remarks.
+  // remarks use the room of the columns that are still empty.
   const remarksWidth = 170;
   const narrowest = run.longestState > "x=small".length ? 76 : 66;
   const widest = clamp((room - remarksWidth) / (run.longest || 1), narrowest, 100);

@@ -1,5 +1,6 @@
 // This module holds the parts that the drawings of chapter 7 share: a request with its response,
-// and the log that the requests go through. See the type film in ch07-server/demo/picture.go.
+// and the log that the requests go through. Other drawings use its boxes too. Unlike in draw.js,
+// the x and y of a box are its center. See the type film in ch07-server/demo/picture.go.
 
 import { html } from "./vendor/preact-htm.js";
 import { Arrow, Cross, around, classes, horizontal, hue, widthOf } from "./draw.js";
@@ -22,8 +23,8 @@ import { thing } from "./motion.js";
  * @typedef {import("./pane.js").DrawingProps<RequestState & State>} RequestProps
  */
 
-// A request arrives, then it has its effect, which may have a further one, and then the response
-// leaves.
+// turns gives the order in which things move; see motion.js. First the request arrives, in turn 0.
+// Then it takes effect, that effect may cause another change, and finally the response leaves.
 export const turns = { effect: 1, consequence: 2, response: 3 };
 
 // arrowY is where the arrows of a request and its response run across the picture.
@@ -31,8 +32,8 @@ export const arrowY = 48;
 
 const lineHeight = 16;
 
-// layoutStage returns the part of a view that all these drawings have. If the cue has no mark, the
-// part named by defaultMark is highlighted.
+// layoutStage returns the properties that the views of all these drawings have in common. If the
+// cue has no mark, the part named by defaultMark is highlighted.
 export function layoutStage({ state, step, width, height, mark, say }, defaultMark = "") {
   const wide = width >= 600;
   const top = wide ? 58 : 46;
@@ -69,7 +70,8 @@ const rectOf = ({ x, y, width, height }) => around(x, y, width, height);
 export const topOf = box => ({ x: box.x, y: box.y - box.height / 2 });
 export const bottomOf = box => ({ x: box.x, y: box.y + box.height / 2 });
 
-// Glow draws a yellow or red area around a box.
+// Glow draws an area around a box. It is yellow if glow is "marked", and red if glow is "harmed",
+// which means that a planted bug has changed what the box shows.
 export function Glow({ glow, x, y, width, height, rx = 5 }) {
   if (!glow) return null;
 
@@ -182,7 +184,8 @@ function Request({ box, to, view }) {
 function Response({ result, room, from, view }) {
   const { width, step } = view;
 
-  // The prefixes of an error name the packages that it has passed, and are dropped to save room.
+  // An error begins with the names of the packages that it has passed through. Drop them to save
+  // room.
   let box = boxAt(0, 18, result.replace(/^(\w+: )+/, ""));
   if (box.width > room) {
     const middle = box.text.indexOf(" ", box.text.length / 2 - 3);
@@ -223,8 +226,8 @@ export function entriesOf(states) {
     .filter(({ index, step }) => step > 0 && index > states[step - 1].index);
 }
 
-// layoutLog returns a box for each of the entries that fit into a row at y. The row ends no earlier
-// than at lastIndex. Entries after that do not exist yet, but already have their place.
+// layoutLog returns a box for each of the entries that fit into a row at y. The row always includes
+// lastIndex. The entries after it do not exist yet, but get a box if there is room.
 export function layoutLog(entries, lastIndex, y, view) {
   const room = view.right - view.left;
   const lines = entries.flatMap(entry => entry.label.split("\n"));
@@ -243,7 +246,8 @@ export function layoutLog(entries, lastIndex, y, view) {
   }));
 }
 
-// Log draws the boxes from layoutLog. The mark "entry" highlights the current one, and "log" all.
+// Log draws the boxes from layoutLog. The mark "entry" highlights the current entry, and the mark
+// "log" highlights all of them.
 export function Log({ boxes, current, view }) {
   function drawEntry(box, i) {
     const rect = rectOf(box);

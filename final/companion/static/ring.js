@@ -31,10 +31,11 @@ import { distanceToWall, layoutWalls, separates, sidesOf } from "./walls.js";
  *   "snapshot", "plain", or "plain wrong". A "heartbeat" is a symbol, and needs no load. Adding
  *   "noticed" highlights the load.
  * @property {boolean} [lost] Whether the message is never going to arrive.
- * @property {boolean} [ended] Whether its journey, which an earlier frame showed, has just ended.
+ * @property {boolean} [ended] Whether it has just arrived or been lost, after an earlier frame
+ *   showed it in flight.
  * @property {boolean} [glides] Whether it goes all the way, even if its receiver is down.
  * @property {boolean} [waits] Whether it is delayed, and stays where it is.
- * @property {number} [turn] When the message sets out; see motion.js.
+ * @property {number} [turn] When the message leaves its sender; see motion.js.
  */
 
 const loadHalfHeight = 10;
@@ -99,7 +100,7 @@ export function Ring(props) {
     `;
   }
 
-  // Bare arrows are drawn first, so that they pass under the loads.
+  // Arrows without a load are drawn first, so that they pass under the loads.
   const hasLoad = i => Boolean(arrows[i].load);
   const order = range(0, messages.length).sort(ascending(hasLoad));
 
@@ -203,8 +204,9 @@ function Node({ node, x, y, r, onPress }) {
   const corner = 0.74 * r;
   const name = `node ${node.name}`;
 
-  // Other changes wait for the messages that cause them, but a campaign is the cause of its
-  // messages. A new candidate therefore appears as they set out.
+  // A node normally changes only after the messages that cause the change have arrived. A campaign
+  // is different, because it is the cause of its messages. A new candidate therefore appears as
+  // soon as its messages leave.
   const campaign = shape === "candidate" && thing(`${name} in term ${node.term}`, { from: name });
 
   return html`

@@ -1,5 +1,6 @@
-// This module holds the small components of the drawings "board" and "partition". Each of them
-// passes any further attributes, such as those of a thing that moves, on to its outermost element.
+// This module holds the beads and tags of the drawing "board", which several other drawings use
+// too. Each component passes any further attributes, such as those of a thing that moves, on to its
+// outermost element.
 
 import { html } from "../vendor/preact-htm.js";
 import { Tile, around, classes, widthOf } from "../draw.js";

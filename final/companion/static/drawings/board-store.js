@@ -1,5 +1,6 @@
-// This module draws a store for board.js. Each key has a row, in which its changes are beads, and
-// each of its lives is a capsule. A plain store has no history, so its rows hold only a value.
+// This module draws a store for board.js. Each key has a row, in which its changes are beads, and a
+// capsule surrounds the changes from each creation of the key to its deletion. A plain store has no
+// history, so its rows hold only a value.
 
 import { html } from "../vendor/preact-htm.js";
 import { Arrow, Tile, around, clamp, classes, unique, widthOf } from "../draw.js";
@@ -46,8 +47,9 @@ export function Store({ state, i, view }) {
   `;
 }
 
-// layout gives a row to each key so far, and a column to each revision of the whole part. The key whose
-// fields are labeled gets extra room. A phone that shows its versions has no room for other keys.
+// layout gives a row to each key so far, and a column to each revision of the whole part. The key
+// whose fields are labeled gets extra room. When that key's versions are shown, a phone has no room
+// for the other keys.
 function layout(state, keysSoFar, i, { wide, stores, surveys }) {
   const box = stores[i];
   const { changes, keys: allKeys, revisions, maxTTL } = surveys[i];
@@ -289,8 +291,8 @@ function Change(props) {
   `;
 }
 
-// Fields labels the beads of a key: create_revision above the first of its current life, any other
-// revision above the last, and the version below each.
+// Fields labels the beads of a key: create_revision above the bead that last created the key, any
+// other revision above the last bead, and the version below each.
 function Fields({ row, birth, state, grid, view }) {
   const { key, fields } = state;
   const latest = row.at(-1);

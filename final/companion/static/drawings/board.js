@@ -90,8 +90,8 @@ const within = (box, x) => clamp(x, box.x + 18, box.x + box.width - 18);
 
 // ---------- The clients and the log ----------
 
-// Client draws a program as a window that shows what it has learned from its latest call, or else
-// its latest requests.
+// Client draws a program as a window. The window shows what the program has learned from its latest
+// call. If there is nothing to show, it lists the latest requests.
 function Client({ name, call, i, calls, view }) {
   const box = view.clients[i];
   const barHeight = view.wide ? 27 : 19;
@@ -272,7 +272,7 @@ function stacked(message, client, between) {
 // wrap breaks a long text into two lines.
 const wrap = text => (text.length > 22 ? text.replace(/^(.{1,20}) /, "$1\n") : text);
 
-// Message draws an arrow and the text that rides on it. A message to an offline client is lost.
+// Message draws an arrow and the text that moves along it. A message to an offline client is lost.
 function Message({ message, name, view }) {
   const { call, text, reply, x, y, from, to } = message;
   const turn = reply ? 2 : 0;

@@ -84,7 +84,8 @@ function LevelNames({ state, view, say }) {
   `;
 }
 
-// InnerPage draws a page above the leaves. A commit works its way up, and ends with the meta page.
+// InnerPage draws a page above the leaves. A commit writes the pages from the bottom up, and the
+// meta page last.
 function InnerPage({ page, x, level, step, view, say }) {
   const { boxWidth: width, boxHeight: height } = view;
   const y = view.levelY(level);

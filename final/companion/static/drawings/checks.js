@@ -1,4 +1,4 @@
-// This drawing shows a request on its way through two checks. The request's header travels along a
+// This drawing shows a request passing through two checks. The request's header travels along a
 // track until a gate stops it. Below each gate is the part of the auth store that it consults.
 //
 // The marks are "current" and "permitted" for the gates, and those of requests.js.
@@ -88,7 +88,7 @@ function Track({ state, current, view }) {
   const end = view.right - (wide ? 92 : 0);
   const isForStore = state.header?.username !== "root";
 
-  // The way leads from the entry, if there is one, to the start of the track, and then along it.
+  // The path leads from the entry, if there is one, to the start of the track, and then along it.
   const turnY = view.boxes[0].y + 42;
   const fromLog =
     current && wide
@@ -145,7 +145,7 @@ function Recovery({ state, before, current, view }) {
   const to = topOf(view.revisionBox);
   const look = state.wrong ? "broken" : hasEffect ? "drawn" : "ahead";
 
-  // A replay goes by the consistent index that the member found when it restarted.
+  // A replay uses the consistent index that the member found when it restarted.
   const { consistent } = outcome === "crash" ? state : before;
 
   return html`

@@ -167,7 +167,7 @@ function Box(props) {
   `;
 }
 
-// Bar draws a Box whose label goes next to it if there is more room there.
+// Bar draws a Box. If the label does not fit inside, it goes next to the box.
 function Bar({ labels, view, ...box }) {
   const { x, y = 0, width } = box;
   const height = view.boxHeight;
@@ -188,7 +188,7 @@ function Bar({ labels, view, ...box }) {
   `;
 }
 
-// Axis numbers the columns, and explains the signs in the rows.
+// Axis numbers the columns, and explains the symbols in the rows.
 function Axis({ view, say }) {
   const y = view.top - 8;
   const diamondX = view.width - widthOf(say("snapshot record"), 6.4) - 12;

@@ -1,6 +1,6 @@
-// This module draws the calls of the v2 client for history.js. Each row has a Go call above the parts
-// of its HTTP request. The request's arrow ends below the change that it has made, or else below the
-// latest change, which it has read or which has made it fail.
+// This module draws the calls of the v2 client for history.js. Each row has a Go call above the
+// parts of its HTTP request. The arrow of a write ends below the change that it has made. The arrow
+// of a read or of a failed request ends below the latest change.
 
 import { html } from "../vendor/preact-htm.js";
 import { Arrow, Cross, classes, sum } from "../draw.js";

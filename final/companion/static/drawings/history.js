@@ -1,5 +1,5 @@
 // This drawing shows the history of a store on an axis. Below it, each watch request is a band over
-// the revisions that it covers, and a cursor shows how far its caller has got. The state is a
+// the revisions that it covers, and a cursor shows the progress of its caller. The state is a
 // historyPicture in ch08-client/demo/history_picture.go.
 //
 // A mark is the text of a change, a header or a part of an exchange. Without a mark, the event
@@ -109,9 +109,9 @@ function History({ state, view, mark, say }) {
   `;
 }
 
-// Band draws a watch request. It is solid as far as the caller has got, and continues as an arrow
-// while it is waiting for more. A stream or a request replaces the one before it, and takes over
-// its cursor.
+// Band draws a watch request. It is solid up to the last revision that the caller has seen, and
+// continues as an arrow while it is waiting for more. A stream or a request replaces the one before
+// it, and takes over its cursor.
 function Band(props) {
   const { band, i, state, view, mark, say } = props;
   const y = view.y(i);

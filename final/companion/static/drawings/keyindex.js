@@ -317,7 +317,8 @@ function Record({ record, state, view, isMarked, say, onChoose }) {
   const transform = `translate(${view.columnX(record.rev) + 5} ${view.recordsY})`;
   const button = pressable(undefined, () => onChoose(record.rev));
 
-  // A look styles the first child of its group as a box, so the texts need an empty one before them.
+  // CSS classes such as "gone" style the first child of their group as a box. The group of texts
+  // therefore begins with an empty <rect>.
   return html`
     <g transform=${transform} data-record=${record.rev} ...${button}>
       ${isUnsaved && isMarked(record) && html`<rect class="marked unsaved" ...${halo} />`}

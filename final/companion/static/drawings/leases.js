@@ -160,7 +160,8 @@ function Bar({ row, from, to, text, inMemory, markedRow, view, children, inset =
   const halo = { ...grown({ width, height }, 4), rx: 8 };
   const plainLook = marked ? "marked" : "record";
 
-  // The key ages along with the time. A deadline moves only after the request has arrived.
+  // The key's bar grows as time passes, so it moves first. A deadline moves only after the request
+  // has arrived.
   const turn = row === "key" ? 0 : 1;
   const motion = view.motion(row, { grows: "right", turn });
   const haloMotion = view.motion(`${row} halo`, { turn });

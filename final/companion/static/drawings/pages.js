@@ -24,7 +24,8 @@ import { thing } from "../motion.js";
  * @property {number[]} [records]
  */
 
-// A level has a depth from 0 to 1, and a turn in a commit, which works from the leaves up.
+// Each level of a tree has a depth from 0 to 1. Its turn says when its pages move, because a commit
+// writes them from the leaves up.
 const levels = {
   meta: { depth: 0, turn: 4 },
   root: { depth: 0.27, turn: 2 },

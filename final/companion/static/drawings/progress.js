@@ -146,7 +146,7 @@ function parseMessage(line, rows, marked, say) {
   return { ...header, key: line, label: line, load, look: classes(look, marked && "noticed") };
 }
 
-// loadOf returns the few words that ride on the arrow of a message, and their look.
+// loadOf returns the short label on the arrow of a message, and their look.
 function loadOf(line, type, marked, say) {
   const valueAfter = label => line.split(label)[1]?.split(" ")[0];
   const isRejected = line.includes("Rejected");
@@ -295,7 +295,7 @@ function Progress({ row, state, grid, isMarked, say }) {
   const { match, next, paused, inflights } = row.progress;
   const isFollower = row !== state.rows[state.leader];
 
-  // Near either end of the log, the labels give way to each other.
+  // Near either end of the log, the labels are shifted so that they do not overlap.
   const matchText = `Match ${match}`;
   const nextText = `Next ${next}`;
   const matchEnd = Math.max(grid.x(match + 1) - 5, labelWidth(matchText) - 5);
@@ -363,7 +363,7 @@ function Votes(props) {
   return html`<${Label} text=${text} outline=${isMarked("lead") && "marked"} />`;
 }
 
-// Ballots counts the votes for a node, except for those that are still on their way to it.
+// Ballots counts the votes for a node, except for those that have not reached it yet.
 function Ballots(props) {
   const { row, state, say } = props;
   const isUnderWay = name =>
@@ -400,8 +400,9 @@ function Voters(props) {
   return html`<${Seats} ...${{ caption, backers, marked }} ...${props} />`;
 }
 
-// Seats draws a capsule for each set of voters, with a seat for each voter. The seats of the
-// backers are filled, and a verdict says whether they are more than half.
+// Seats draws a capsule for each set of voters, with a seat for each voter. The backers are the
+// nodes that have voted or acknowledged. Their seats are filled, and a label says whether they are
+// more than half.
 function Seats({ row, caption, backers, marked, grid, say }) {
   const pitch = 26;
   const sets = setsOf(row);

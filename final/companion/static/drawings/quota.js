@@ -1,5 +1,6 @@
 // This drawing shows the database file filling up to its quota. Requests approach the file in three
-// lanes, and an alarm lowers a barrier across some of them. A chart below shows the story so far.
+// lanes, and an alarm lowers a barrier across some of them. A chart below shows the file's size
+// after each request.
 //
 // The marks are "file", "history", the name of an alarm, and those of requests.js. A lesson can
 // hide the "commands" of the lanes, the "size-chart", and the barriers "nospace" and "corrupt".
@@ -76,7 +77,8 @@ function Lane({ y, commands, view }) {
   `;
 }
 
-// Barrier reaches the lane of a request that it stops, even if that is due to a planted bug.
+// Barrier draws the barrier of an alarm. If a planted bug makes it stop a request that it should
+// let through, it extends to the lane of that request.
 function Barrier({ barrier, x, lane, state, view }) {
   const isDown = state[barrier.alarm];
   const lanes = Math.max(barrier.lanes, state.result === barrier.refusal ? lane + 1 : 0);
@@ -101,7 +103,7 @@ function Barrier({ barrier, x, lane, state, view }) {
   `;
 }
 
-// Command draws the command at the point where its way has ended.
+// Command draws the command at the point where it has stopped.
 function Command({ state, stop, view }) {
   const box = { ...boxAt(0, stop.y, commandOf(state)), height: 22 };
   box.x = stop.x - box.width / 2 - 2;

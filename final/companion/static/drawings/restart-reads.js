@@ -60,7 +60,8 @@ function layout(props) {
   return { ...stage, log, band, pitch, after, values, reads: [...reads.values()] };
 }
 
-// Entry draws a put as a box, as well as the last entry if "ready" is marked. Others are just ticks.
+// Entry draws an entry as a box if it is a put, or if it is the last entry and "ready" is marked.
+// Any other entry is a thin tick.
 function Entry({ entry, state, view }) {
   const glow = entry === state.entries.at(-1) && view.glow("ready");
   const box = { ...view.log, x: view.after(entry.index - 0.5), width: 8, text: "" };
@@ -97,7 +98,7 @@ function Cursor({ state, view }) {
   `;
 }
 
-// Read draws a read's way to the band, and the value that it brings back.
+// Read draws the path of a read to the band, and the value that it brings back.
 function Read({ read: { request, result, gate }, row, state, view }) {
   const y = (0.68 + 0.22 * row) * view.height;
   const caller = { ...boxAt(58, y, request.replace(" (", "\n(")), width: 114 };

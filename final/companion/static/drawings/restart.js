@@ -93,7 +93,8 @@ function layout(props) {
   const logY = (memoryY + databaseY) / 2 + (stage.wide ? 14 : 7);
   const appliedY = logY - (stage.wide ? 48 : 32);
 
-  // Entries that change nothing in the picture are muted, as is the publish of an earlier start.
+  // Entries that change nothing in the picture are muted, and so is the entry that published the
+  // member's attributes after an earlier start.
   const term = state.applied > 0 && state.entries.at(-1).term;
   const isMuted = entry => !entry.target || (entry.target === "ready" && entry.term !== term);
 

@@ -112,7 +112,7 @@ function layout(calls, now, width, height) {
   const widthOfColumns = (from, to) => sum(widths.slice(from, to + 1));
   const stretch = Math.max(1, room / sum(widths));
 
-  // If the columns do not all fit, the past takes precedence over the future.
+  // If the columns do not all fit, earlier calls are shown before those that have not happened yet.
   let oldest = now;
   while (oldest > 0 && widthOfColumns(oldest - 1, now) <= room) oldest--;
   let newest = now;
@@ -210,8 +210,9 @@ function ThickLanes({ calls, i, view }) {
 }
 
 // Call draws the request on the left of its column and the reply on the right, each with a card
-// that rides on its arrow. If the request was lost, the reply is the error that the caller got
-// instead, and has no arrow. A message that names an entry, such as 3/t2, has its term's color.
+// that holds its label and moves along its arrow. If the request was lost, the reply is the error
+// that the caller got instead, and has no arrow. A message that names an entry, such as 3/t2, has
+// its term's color.
 function Call({ call, name, i, now, mark, view }) {
   const [callerY, calleeY] = call.ends.map(lane => view.laneYs[lane]);
   const askX = view.x(i) + arrowX;

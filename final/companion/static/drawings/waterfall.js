@@ -151,7 +151,8 @@ function layout({ state, states, width, height, isMarked, say }) {
 }
 
 // layoutColumns returns the label, the width of the box and the pitch of each hop. If the labels do
-// not all fit, the marked hops come first, then the most recent ones, and then the future.
+// not all fit, the marked hops get theirs first, then the most recent ones, and then those that
+// have not happened yet.
 function layoutColumns({ hops, at }, room, isMarked, say) {
   const minPitch = 9;
   const columns = hops.map(() => ({ pitch: minPitch }));
@@ -177,8 +178,8 @@ function layoutColumns({ hops, at }, room, isMarked, say) {
   }));
 }
 
-// Row names a goroutine. Its row is hatched if the request has ended without a hop there, and that
-// is a fault if the request has nevertheless been acknowledged.
+// Row names a goroutine. Its row is hatched if the request has finished without reaching it. If the
+// request was acknowledged anyway, the label is red.
 function Row({ row, state: { hops, at }, view, say }) {
   const { left, width, boxHeight } = view;
   const y = view.rowY(row);

@@ -1,7 +1,7 @@
 // These two views show a burst of many messages. Burst compares the HTTP requests that the pipeline
-// and a stream need, and its details are the number of requests. Race shows a heartbeat passing a
-// long queue. The marks are the names of channels. With the mark "shared", Race shows instead where
-// the heartbeat would be if there were only one stream.
+// and a stream need, and the details of its frames hold the number of requests. Race shows a
+// heartbeat passing a long queue. The marks are the names of channels. With the mark "shared", Race
+// shows instead where the heartbeat would be if there were only one stream.
 
 import { html } from "../../vendor/preact-htm.js";
 import { Arrow, Tile, horizontal, hue, point, range, vertical } from "../../draw.js";
@@ -33,7 +33,7 @@ function layoutBurst({ history, width, height, wide }, row) {
 }
 
 // BurstRow draws an arrow for each message, and another for its HTTP response if it gets one. The
-// last column but one stands for all the messages that do not fit.
+// second-to-last column stands for all the messages that do not fit.
 function BurstRow({ burst, view, state, width, wide, isMarked, say }) {
   const { left, columns, pitch, titleY, senderY, receiverY } = view;
   const [{ channel, count, entry, term }] = burst.messages;

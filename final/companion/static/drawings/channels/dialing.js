@@ -146,7 +146,7 @@ function Write({ seconds, cutAt, view }) {
   `;
 }
 
-// Silence draws one tooth for each period in which the reader has received nothing.
+// Silence draws a sawtooth chart of the time since the reader last received data.
 function Silence({ state, opened, cutAt, view, isMarked, say }) {
   const { x, chartY, axisY } = view;
   const heard = state.details

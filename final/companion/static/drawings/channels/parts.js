@@ -25,8 +25,8 @@ export function Pipe({ left, right, y, height = 12, closed, marked }) {
   return html`<rect class=${marked ? "marked" : "record"} ...${box} />`;
 }
 
-// Chip draws a text in a box that is centered on the last point of its route. A chip that has a
-// name travels along the route when it first appears.
+// Chip draws a text in a box. Its route is a list of points, and the box is centered on the last
+// one. A chip that has a name travels along the route when it first appears.
 export function Chip({ name, route, text, look = "value", marked, turn }) {
   const { x, y } = route.at(-1);
   const width = widthOf(text, 7.4) + 14;
@@ -36,7 +36,8 @@ export function Chip({ name, route, text, look = "value", marked, turn }) {
   return html`<${Tile} rx="4" ...${style} ...${box} ...${{ text, motion }} />`;
 }
 
-// Message draws the first message of a batch as a chip. It is red if it is lost or does harm.
+// Message draws the first message of a batch as a chip. It is red if the message is lost, or if a
+// planted bug makes it cause damage.
 export function Message({ message, wide, harmful, ...chip }) {
   const { id, type, entry, term, fate } = message;
   const kind = wide ? type : type.replace("Msg", "");

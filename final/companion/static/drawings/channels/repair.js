@@ -1,5 +1,6 @@
-// This view shows the logs of three members, and the entries that the leader has sent in vain.
-// The details are the memberLogs in ch04-rafthttp/demo/raft_picture.go. The marks are indexes.
+// This view shows the logs of three members, and the entries that were lost before they reached a
+// follower. The details are the memberLogs in ch04-rafthttp/demo/raft_picture.go. The marks are
+// indexes.
 
 import { html } from "../../vendor/preact-htm.js";
 import { Arrow, around, grown, hue, pathThrough, point } from "../../draw.js";

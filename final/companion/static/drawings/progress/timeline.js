@@ -98,7 +98,8 @@ function spansOf({ past, view }, valueOf) {
     .map(span => ({ ...span, x: view.x(span.from), width: view.x(span.to) - view.x(span.from) }));
 }
 
-// Lane draws a node's roles and terms. A lease surrounds the lane, and so do the walls of a cut.
+// Lane draws a node's roles and terms. A box surrounds the lane while the node has a lease, and two
+// walls enclose it while the node is cut off.
 function Lane(props) {
   const { row, lane, view, marks } = props;
   const y = view.y(lane);
@@ -142,7 +143,7 @@ function Lane(props) {
   `;
 }
 
-// Ticks draws a comb above each step in which time has passed at a node.
+// Ticks draws one short line for each tick, above each step in which time has passed at a node.
 function Ticks({ past, view }) {
   return past.map(({ ticks, before }, at) => {
     if (!ticks || at < view.first) return null;
