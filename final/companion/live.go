@@ -189,9 +189,9 @@ var liveWords = map[string]lang.Text{
 	},
 
 	// The trace of a request.
-	"way":        {EN: "The path of a request", ZH: "請求的路徑"},
-	"wayOfEntry": {EN: "The path of entry %s", ZH: "條目%s的路徑"},
-	"noWay": {
+	"path":        {EN: "The path of a request", ZH: "請求的路徑"},
+	"pathOfEntry": {EN: "The path of entry %s", ZH: "條目%s的路徑"},
+	"noPath": {
 		EN: "When a request succeeds, each of its steps appears here.",
 		ZH: "請求成功後，這裡會顯示它經過的每一步。",
 	},

@@ -74,7 +74,7 @@ func (b *background) start(ctx context.Context, c *controller, s *screen, cmd co
 		err := c.run(ctx, cmd, func(r reply) {
 			s.show(fmt.Sprintf("[%s, revision %d]\n%s", r.Member, r.Revision, cmp.Or(r.Output, noKeys.In(s.in))))
 			if cmd.traced {
-				showTrace(s, c.past.traceAt(r.Way))
+				showTrace(s, c.past.traceAt(r.TraceID))
 				cmd.traced = false // the events of a watch have no traces
 			}
 			markPrinted()

@@ -51,7 +51,7 @@ type reply struct {
 	Member   string `json:"member"`
 	Output   string `json:"output"` // what etcdctl would print
 	Revision int64  `json:"revision"`
-	Way      int64  `json:"way,omitempty"`      // identifies the request's trace in the history, if it has one
+	TraceID  int64  `json:"traceID,omitempty"`  // identifies the request's trace in the history, if it has one
 	Watching bool   `json:"watching,omitempty"` // whether more replies may follow
 
 	// Key and Value are the arguments of the request, so that a web page does not have to parse the command.
@@ -137,7 +137,7 @@ func (c *controller) send(ctx context.Context, cmd command, req request) (reply,
 	if cmd.traced && firstTraced >= 0 {
 		t := requestTrace{typed: printable([]byte(cmd.line)), hops: hops.complete(), untraced: hops.untraced}
 		c.past.addTrace(t)
-		result.Way = t.at()
+		result.TraceID = t.at()
 	}
 	return result, nil
 }

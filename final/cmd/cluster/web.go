@@ -59,7 +59,7 @@ func newWeb(c *controller) http.Handler {
 	mux.HandleFunc("POST /members/{name}/{action}", h.action)
 	mux.HandleFunc("GET /members/moment", h.moment)
 	mux.HandleFunc("POST /members/console", h.console)
-	mux.HandleFunc("GET /members/way", h.waterfall)
+	mux.HandleFunc("GET /members/timeline", h.waterfall)
 	mux.HandleFunc("POST /members/record", h.record)
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
 		const usage = "GET /members/ shows the members; POST /members/NAME/ACTION performs kill, stop, restart, partition or heal"
@@ -115,7 +115,7 @@ type view struct {
 }
 
 // moment responds with a [view] of the cluster at the time given by the query parameter "at", or with the newest
-// view if that parameter is missing. The parameter "way" identifies the trace that the page is showing. The
+// view if that parameter is missing. The parameter "traceID" identifies the trace that the page is showing. The
 // response is built from the history alone, so opening more pages does not cause more work for the members.
 func (h web) moment(w http.ResponseWriter, r *http.Request) {
 	all := h.past.read(time.Now())
@@ -129,7 +129,7 @@ func (h web) moment(w http.ResponseWriter, r *http.Request) {
 	}
 
 	in := languageOf(r)
-	entry := trail.Made(h.past.traceAt(timeOf(r, "way")).hops)
+	entry := trail.Made(h.past.traceAt(timeOf(r, "traceID")).hops)
 	respond(w, view{
 		moment:   m,
 		Sentence: describe(m, entry.Index, entry.Term, in),
@@ -180,7 +180,7 @@ type waterfall struct {
 // from [web.console], so that reloading the web page does not send the request again.
 func (h web) waterfall(w http.ResponseWriter, r *http.Request) {
 	in := languageOf(r)
-	t := h.past.traceAt(timeOf(r, "way"))
+	t := h.past.traceAt(timeOf(r, "traceID"))
 	if t.hops == nil {
 		http.Error(w, fmt.Sprintf(forgotten.In(in), maxTraces), http.StatusNotFound)
 		return

@@ -91,7 +91,7 @@ func TestTheLivePageWorksWithoutSources(t *testing.T) {
 	require.Contains(t, html, "/static/live.js")
 
 	var f waterfall
-	_, text := call(t, fmt.Sprint(page, "members/way?way=", send(t, page, "put a <b>").Way), "")
+	_, text := call(t, fmt.Sprint(page, "members/timeline?traceID=", send(t, page, "put a <b>").TraceID), "")
 	require.NoError(t, json.Unmarshal([]byte(text), &f), text)
 	require.Equal(t, "put a <b>", f.Typed)
 	for _, h := range f.Hops {
@@ -135,6 +135,6 @@ func TestADifferentEtcdIsShownWithItsStatusOnly(t *testing.T) {
 
 	put := send(t, page, "put a 1")
 	require.Equal(t, "OK\n", put.Output)
-	require.Zero(t, put.Way)
+	require.Zero(t, put.TraceID)
 	c.quit()
 }

@@ -196,7 +196,7 @@ func theURLRestoresTheView(t *testing.T, b *liveTab) {
 	b.follow()
 	b.waitFor(`$("[data-key] [role=button]")?.dispatchEvent(new Event("click"))`)
 	b.press("j2 ")
-	b.waitFor(`["at", "way", "hop", "key", "revision", "member"].every(name => new URLSearchParams(location.search).has(name))`)
+	b.waitFor(`["at", "traceID", "hop", "key", "revision", "member"].every(name => new URLSearchParams(location.search).has(name))`)
 	b.waitFor(`$$(".faults button").every(button => button.disabled)`) // the past cannot be changed
 	address, posts := b.address(), b.posts.Load()
 	// The page may still show a later moment, which was on its way when the key was pressed.
@@ -213,10 +213,10 @@ func theURLRestoresTheView(t *testing.T, b *liveTab) {
 func forgottenMomentsAreReported(t *testing.T, b *liveTab) {
 	b.open("/en/live?at=1000&hop=x&member=%3Cb%3E")
 	assert.Contains(t, b.text("[role=alert]"), "only the last minute")
-	b.open("/en/live?way=1000&hop=99")
+	b.open("/en/live?traceID=1000&hop=99")
 	assert.Contains(t, b.text("[role=alert]"), "no longer remembers that request")
 	b.waitFor(`$("[data-role=leader]") && !location.search`)
-	b.discardErrors("/members/way")
+	b.discardErrors("/members/timeline")
 }
 
 func noSingleKeyHarmsAMember(t *testing.T, b *liveTab) {

@@ -48,8 +48,8 @@ func (s site) recordCluster() error {
 
 	r.play()
 	for _, l := range lang.All {
-		trace := r.send("GET", "way", l, "")
-		recording, _ := json.Marshal(map[string]any{"way": trace, "views": r.views[l]}) // the parts are JSON already
+		trace := r.send("GET", "timeline", l, "")
+		recording, _ := json.Marshal(map[string]any{"timeline": trace, "views": r.views[l]}) // the parts are JSON already
 		r.keep(s.save(l.String()+"/cluster.json"+gzipped, recording))
 	}
 
@@ -89,9 +89,9 @@ func (r *recorder) play() {
 		"put /flags/beta on",
 		"put /config/color red",
 	} {
-		var reply struct{ Way json.Number }
+		var reply struct{ TraceID json.Number }
 		r.keep(json.Unmarshal(r.send("POST", "console", lang.English, request), &reply))
-		r.traceID = reply.Way.String()
+		r.traceID = reply.TraceID.String()
 	}
 
 	// The cluster program collects logs and keys only while a browser is watching. Discard the earlier
@@ -133,7 +133,7 @@ func (r *recorder) recordUntil(count int, condition func(view) bool) (v view) {
 
 // send sends a request for a path under /members/, and returns the body of the response.
 func (r *recorder) send(method, path string, l lang.Language, body string) json.RawMessage {
-	url := fmt.Sprintf("%smembers/%s?lang=%s&way=%s", r.page, path, l, r.traceID)
+	url := fmt.Sprintf("%smembers/%s?lang=%s&traceID=%s", r.page, path, l, r.traceID)
 	request, err := http.NewRequest(method, url, strings.NewReader(body))
 	r.keep(err)
 	if r.err != nil {

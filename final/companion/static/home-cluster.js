@@ -47,11 +47,11 @@ export const runningCluster = {
 
   // put sends a command to the leader, and returns the Write.
   async put(line, leader) {
-    const { member, key, value = "", way } = await run(line, leader);
+    const { member, key, value = "", traceID } = await run(line, leader);
     const write = { line, key, value, member };
-    if (!way) return { ...write, hops: [], untraced: [member] };
+    if (!traceID) return { ...write, hops: [], untraced: [member] };
 
-    const response = await ask("way", { way });
+    const response = await ask("timeline", { traceID });
     const { index, term, revision, rows, ...trace } = await response.json();
     const hops = trace.hops.map(({ row, step, ms }) => ({ member: rows[row].member, step, ms }));
     return { ...write, index, term, revision, hops, untraced: trace.untraced ?? [] };

@@ -29,7 +29,7 @@ const examples = [
 // noRequest is the part of the page's state that shows the present, without a traced request.
 export const noRequest = {
   at: null,
-  way: null,
+  traceID: null,
   hop: null,
   waterfall: null,
   key: null,
@@ -70,7 +70,7 @@ export async function runCommand(text, member, change) {
     const replies = repliesOf(await ask("console", { member: member ?? "" }, options));
     const { value: reply } = await replies.next();
     change(printed({ ...reply, kind: "output", text: reply.output || say("notFound") }));
-    change({ ...noRequest, way: reply.way, sending: false });
+    change({ ...noRequest, traceID: reply.traceID, sending: false });
 
     if (reply.watching) printEvents(replies, { text, stop: () => connection.abort() }, change);
     return reply.output;

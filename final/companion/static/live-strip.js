@@ -10,8 +10,9 @@ import { isSite } from "./server.js";
 const minDuration = 20_000;
 const icons = { resume: "M4.5 3l6 4-6 4z", pause: "M4.5 3v8M9.5 3v8" };
 
-// Strip shows the moment at, or the present if at is null. The way is the followed request, if any.
-export function Strip({ strip, at, way, onTime, onPause }) {
+// Strip shows the moment at, or the present if at is null. The timeline belongs to the
+// request that is being followed, if there is one.
+export function Strip({ strip, at, timeline, onTime, onPause }) {
   const now = at || strip.to;
   const action = at ? "resume" : "pause";
   let when = say(isSite ? "recording" : "now");
@@ -25,7 +26,7 @@ export function Strip({ strip, at, way, onTime, onPause }) {
   function draw(width) {
     const axis = { from: strip.from, to: Math.max(strip.to, strip.from + minDuration), width };
     const millisPerPixel = (axis.to - axis.from) / (width - 40);
-    const labels = spreadOut(eventsOf(strip, way), strip, millisPerPixel);
+    const labels = spreadOut(eventsOf(strip, timeline), strip, millisPerPixel);
 
     function drag(event) {
       const svg = event.currentTarget;
@@ -68,13 +69,18 @@ export function Strip({ strip, at, way, onTime, onPause }) {
 }
 
 // eventsOf returns the events to label in chronological order, including the followed entry.
-function eventsOf(strip, way) {
+function eventsOf(strip, timeline) {
   const events = [...strip.events];
-  if (way?.index && way.at >= strip.from) {
+  if (timeline?.index && timeline.at >= strip.from) {
     // The server notices other events up to 250 ms late. Without the same delay, an entry could
     // appear before the election of the leader that appended it.
-    const at = way.at + 250;
-    events.push({ at, pin: Math.min(at, strip.to), text: say("entry", way.index), strong: true });
+    const at = timeline.at + 250;
+    events.push({
+      at,
+      pin: Math.min(at, strip.to),
+      text: say("entry", timeline.index),
+      strong: true,
+    });
   }
   return events.sort((a, b) => a.at - b.at);
 }

@@ -1,7 +1,7 @@
 // This module runs the live page, which shows the running cluster either now or at some moment in
 // the last minute. It owns the state. The parts of the page are drawn by live-members.js,
-// live-console.js, live-experiments.js, live-way.js, live-keys.js and live-strip.js. All times are
-// in milliseconds since 1970.
+// live-console.js, live-experiments.js, live-timeline.js, live-keys.js and live-strip.js. All
+// times are in milliseconds since 1970.
 
 import { html, render, useEffect, useReducer } from "./vendor/preact-htm.js";
 import { $, onKey } from "./page.js";
@@ -10,7 +10,7 @@ import { canRecord, hasSources, messageOf, say, Walk } from "./live-parts.js";
 import { Console, noRequest } from "./live-console.js";
 import { Experiments, Guide } from "./live-experiments.js";
 import { Members } from "./live-members.js";
-import { Way } from "./live-way.js";
+import { RequestPath } from "./live-timeline.js";
 import { Keys } from "./live-keys.js";
 import { Strip } from "./live-strip.js";
 import { isSite, top } from "./server.js";
@@ -21,7 +21,7 @@ import { isSite, top } from "./server.js";
 // each. A part is null until the reader chooses something.
 const choiceTypes = {
   at: Number, // The moment to show instead of the present.
-  way: Number, // The request to follow, identified by the time at which it was sent.
+  traceID: Number, // The request to follow, identified by the time at which it was sent.
   hop: Number, // The hop of that request to explain.
   revision: Number, // The revision of the value to explain.
   key: String, // The key of that value.
@@ -44,7 +44,7 @@ function initialState() {
   for (const [name, parse] of Object.entries(choiceTypes)) {
     state[name] = query.has(name) ? parse(query.get(name)) : null;
   }
-  if (isSite) state.way = 1; // The recording on a static site has exactly one request.
+  if (isSite) state.traceID = 1; // The recording on a static site has exactly one request.
   return state;
 }
 
@@ -108,19 +108,19 @@ function stepHop(state, by) {
 // ---------- Actions ----------
 
 // loadWaterfall fetches the timeline of a request.
-async function loadWaterfall(way, change) {
+async function loadWaterfall(traceID, change) {
   let result;
   try {
-    const response = await ask("way", { way });
+    const response = await ask("timeline", { traceID });
     result = { waterfall: await response.json() };
   } catch (error) {
     result =
       error instanceof Refusal
-        ? { problem: error.message, way: null, hop: null, waterfall: null }
+        ? { problem: error.message, traceID: null, hop: null, waterfall: null }
         : { gone: true };
   }
   // Discard the result if the reader has moved on to another request in the meantime.
-  change(state => (state.way === way ? result : {}));
+  change(state => (state.traceID === traceID ? result : {}));
 }
 
 // actOnMember performs an action such as "kill" or "heal".
@@ -175,19 +175,21 @@ function bindKeys(change) {
 
 function Live() {
   const [state, change] = useReducer(applyChange, undefined, initialState);
-  const { view, gone, at, way, problem, experiment } = state;
+  const { view, gone, at, traceID, problem, experiment } = state;
   const onAct = (member, action) => actOnMember(member, action, change);
   const search = searchOf(state);
 
   useEffect(() => {
-    const stopPolling = poll({ at, way }, polled => change(latest => receiveView(latest, polled)));
+    const stopPolling = poll({ at, traceID }, polled =>
+      change(latest => receiveView(latest, polled)),
+    );
     return stopPolling;
-  }, [at, way]);
+  }, [at, traceID]);
 
   // Load the timeline again when the server comes back, because it may have a different cluster.
   useEffect(() => {
-    if (way && !gone) loadWaterfall(way, change);
-  }, [way, gone]);
+    if (traceID && !gone) loadWaterfall(traceID, change);
+  }, [traceID, gone]);
 
   // Wait for a pause in the changes, because browsers limit how often a page may change its URL.
   useEffect(() => {
@@ -202,7 +204,7 @@ function Live() {
       <${Sentence} view=${view} gone=${gone} />
       ${isSite && html`<p class="quiet">${say("recorded")}</p>`}
       ${!isSite &&
-      way &&
+      traceID &&
       !experiment &&
       html`<button onclick=${() => showExperiments(change)}>${say("experiments")}</button>`}
       ${canRecord && view && html`<${RecordButton} view=${view} change=${change} />`}
@@ -239,10 +241,10 @@ function Cluster({ state, change, onAct }) {
   const { view, at, waterfall } = state;
   const canAct = !state.gone && !at && !isSite;
   const path = html`
-    <${Way}
-      way=${waterfall}
+    <${RequestPath}
+      timeline=${waterfall}
       hop=${waterfall && currentHop(state)}
-      sending=${state.sending || state.way}
+      sending=${state.sending || state.traceID}
       onHop=${hop => change({ hop })}
       onStep=${by => change(latest => stepHop(latest, by))}
     />
@@ -259,7 +261,7 @@ function Cluster({ state, change, onAct }) {
     />
     <div class="lower">
       ${!isSite && html`<${Console} state=${state} change=${change} />`}
-      ${state.way || state.experiment
+      ${state.traceID || state.experiment
         ? path
         : html`<${Experiments} view=${view} change=${change} />`}
       <${Keys}
@@ -273,7 +275,7 @@ function Cluster({ state, change, onAct }) {
     <${Strip}
       strip=${view.strip}
       at=${at}
-      way=${waterfall}
+      timeline=${waterfall}
       onTime=${time => change(latest => goTo(latest, time))}
       onPause=${() => change(togglePause)}
     />

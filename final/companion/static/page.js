@@ -67,13 +67,13 @@ function setUpLiveTab() {
   const tab = $("#to-live");
   if (tab.ariaCurrent) {
     addEventListener("pagehide", () => {
-      remember("way", new URLSearchParams(location.search).get("way"));
+      remember("traceID", new URLSearchParams(location.search).get("traceID"));
     });
     return;
   }
 
-  const sentAt = recall("way");
-  if (Date.now() - Number(sentAt) < maxAgeMillis) tab.search = "way=" + sentAt;
+  const sentAt = recall("traceID");
+  if (Date.now() - Number(sentAt) < maxAgeMillis) tab.search = "traceID=" + sentAt;
 }
 
 // setUpLanguageLinks keeps the reader's place when they switch languages.

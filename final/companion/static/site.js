@@ -70,8 +70,8 @@ async function replayCluster(address, at) {
   }
   replayStart ??= Date.now();
 
-  const { way, views } = recording;
-  if (address === "/members/way") return way;
+  const { timeline, views } = recording;
+  if (address === "/members/timeline") return timeline;
 
   const viewAt = time => views.findLast(view => view.at <= time) ?? views[0];
   const present = viewAt(views[0].at + Date.now() - replayStart);

@@ -30,7 +30,7 @@ import * as Server from "../server.js";
 /**
  * The state of a frame. See Waterfall in ch01-intro/support/trace/trail/waterfall.go.
  *
- * @typedef {object} Way
+ * @typedef {object} Waterfall
  * @property {string} request
  * @property {Hop[]} hops All hops, including those that have not happened yet.
  * @property {number} at The last hop that has happened.
@@ -68,7 +68,7 @@ const waitLabels = {
   waiting: { word: "round", minLength: 124 },
 };
 
-/** @param {import("../pane.js").DrawingProps<Way>} props */
+/** @param {import("../pane.js").DrawingProps<Waterfall>} props */
 export function Drawing({ state, states, step, width, height, mark, say, go }) {
   const { hops, at } = state;
   const happened = range(0, at + 1);

@@ -40,22 +40,24 @@ const formatMillis = ms => `${ms.toFixed(2)} ms`;
 // fitsDuration reports whether the bar between two points is long enough to hold its duration.
 const fitsDuration = (from, to) => to.x - from.x > 76;
 
-// Way draws a Timeline, in which hop is the position of the chosen hop.
-export function Way({ way, hop, sending, onHop, onStep }) {
-  const title = way?.index ? say("wayOfEntry", way.index) : say("way");
-  const untraced = way?.untraced && html`<span>${say("untraced", way.untraced.join(", "))}</span>`;
-  const style = way && { minHeight: axisHeight + way.rows.length * minRowHeight + "px" };
-  const draw = (width, height) => html`<${Waterfall} ...${{ way, hop, width, height, onHop }} />`;
+// RequestPath draws a Timeline, in which hop is the position of the chosen hop.
+export function RequestPath({ timeline, hop, sending, onHop, onStep }) {
+  const title = timeline?.index ? say("pathOfEntry", timeline.index) : say("path");
+  const untraced =
+    timeline?.untraced && html`<span>${say("untraced", timeline.untraced.join(", "))}</span>`;
+  const style = timeline && { minHeight: axisHeight + timeline.rows.length * minRowHeight + "px" };
+  const draw = (width, height) =>
+    html`<${Waterfall} ...${{ timeline, hop, width, height, onHop }} />`;
 
   return html`
     <figure class="followed">
-      <h2>${title} <code>${way?.typed}</code>${untraced}</h2>
-      ${way
+      <h2>${title} <code>${timeline?.typed}</code>${untraced}</h2>
+      ${timeline
         ? html`
             <${Sized} class="room" style=${style}>${draw}<//>
-            <${Caption} hop=${way.hops[hop]} onStep=${onStep} />
+            <${Caption} hop=${timeline.hops[hop]} onStep=${onStep} />
           `
-        : html`<p class="empty">${say(sending ? "sending" : "noWay")}</p>`}
+        : html`<p class="empty">${say(sending ? "sending" : "noPath")}</p>`}
     </figure>
   `;
 }
@@ -75,24 +77,24 @@ function Caption({ hop, onStep }) {
   `;
 }
 
-function layout(way, width, height) {
+function layout(timeline, width, height) {
   const hasNotes = width > 600;
   const left = hasNotes ? 156 : 100;
   const right = width - (hasNotes ? 184 : 24);
-  const totalMillis = way.hops.at(-1).ms || 1;
-  const rowHeight = Math.min(38, (height - axisHeight) / way.rows.length);
+  const totalMillis = timeline.hops.at(-1).ms || 1;
+  const rowHeight = Math.min(38, (height - axisHeight) / timeline.rows.length);
   const x = ms => left + (ms / totalMillis) * (right - left);
   const y = row => axisHeight + (row + 0.5) * rowHeight;
 
   return {
     hasNotes,
     width,
-    bottom: axisHeight + way.rows.length * rowHeight,
+    bottom: axisHeight + timeline.rows.length * rowHeight,
     rowHeight,
     x,
     y,
     ticks: roundNumbers(totalMillis, (right - left) / 70),
-    points: way.hops.map(hop => ({ x: x(hop.ms), y: y(hop.row), ms: hop.ms })),
+    points: timeline.hops.map(hop => ({ x: x(hop.ms), y: y(hop.row), ms: hop.ms })),
   };
 }
 
@@ -103,8 +105,8 @@ function roundNumbers(total, maxCount) {
   return range(0, Math.floor(total / step) + 1).map(i => Number((i * step).toPrecision(3)));
 }
 
-function Waterfall({ way, hop: chosen, width, height, onHop }) {
-  const grid = layout(way, width, height);
+function Waterfall({ timeline, hop: chosen, width, height, onHop }) {
+  const grid = layout(timeline, width, height);
   const { points } = grid;
 
   const drawLink = ({ kind, from, to }) =>
@@ -114,19 +116,20 @@ function Waterfall({ way, hop: chosen, width, height, onHop }) {
 
   return html`
     <svg
-      class="picture ${hue(way.term)}"
+      class="picture ${hue(timeline.term)}"
       width=${width}
       height=${grid.bottom}
       role="group"
-      aria-label=${say("way")}
+      aria-label=${say("path")}
     >
       <${Axis} grid=${grid} />
-      ${way.rows.map((_, row) => html`<${RowName} ...${{ row, way, grid }} />`)}
-      ${way.links.map(drawLink)}
-      ${grid.hasNotes && way.rows.map((_, row) => html`<${RowNote} ...${{ row, way, grid }} />`)}
-      ${grid.hasNotes && html`<${AppendNote} way=${way} points=${points} />`}
+      ${timeline.rows.map((_, row) => html`<${RowName} ...${{ row, timeline, grid }} />`)}
+      ${timeline.links.map(drawLink)}
+      ${grid.hasNotes &&
+      timeline.rows.map((_, row) => html`<${RowNote} ...${{ row, timeline, grid }} />`)}
+      ${grid.hasNotes && html`<${AppendNote} timeline=${timeline} points=${points} />`}
       <circle class="marked" cx=${points[chosen].x} cy=${points[chosen].y} r="10" />
-      ${way.hops.map(drawHop)}
+      ${timeline.hops.map(drawHop)}
     </svg>
   `;
 }
@@ -142,10 +145,10 @@ function Axis({ grid }) {
 }
 
 // RowName names a row's layer and links to its walk. A member is named only in its first row.
-function RowName({ row, way, grid }) {
-  const { member, layer } = way.rows[row];
-  const beginsMember = member !== way.rows[row - 1]?.member;
-  const walk = grid.hasNotes && walkAt(way.rows[row].walk);
+function RowName({ row, timeline, grid }) {
+  const { member, layer } = timeline.rows[row];
+  const beginsMember = member !== timeline.rows[row - 1]?.member;
+  const walk = grid.hasNotes && walkAt(timeline.rows[row].walk);
   const y = grid.y(row) + 4.5;
   const rule = `M0 ${grid.y(row) - grid.rowHeight / 2}H${grid.width}`;
 
@@ -165,29 +168,29 @@ function RowName({ row, way, grid }) {
 
 // RowNote says what came of a row. It goes after the row's last hop, and after any reply whose
 // arrow would otherwise run through it.
-function RowNote({ row, way, grid }) {
+function RowNote({ row, timeline, grid }) {
   const noteWidth = 110;
   const { points } = grid;
   const y = grid.y(row);
 
-  let x = points[way.hops.findLastIndex(hop => hop.row === row)].x;
-  for (const link of way.links.filter(({ kind }) => kind === "reply")) {
+  let x = points[timeline.hops.findLastIndex(hop => hop.row === row)].x;
+  for (const link of timeline.links.filter(({ kind }) => kind === "reply")) {
     const from = points[link.from];
     const to = points[link.to];
     const crossesNote = from.y > y && y > to.y && to.x < x + noteWidth;
     if (from.y === y || crossesNote) x = Math.max(x, to.x - 6);
   }
 
-  const text = way.rows[row].note + durationNote(row, way, points);
+  const text = timeline.rows[row].note + durationNote(row, timeline, points);
   return html`<text x=${x + 14} y=${y + 4.5} class="soft clear">${text}</text>`;
 }
 
 // durationNote returns the client's total time, or the time of a disk write whose bar is too short
 // to show it. For other rows it returns "".
-function durationNote(row, way, points) {
+function durationNote(row, timeline, points) {
   const isClient = row === clientRow;
-  const link = way.links.find(
-    ({ to, kind }) => way.hops[to].row === row && (isClient || kind === "disk"),
+  const link = timeline.links.find(
+    ({ to, kind }) => timeline.hops[to].row === row && (isClient || kind === "disk"),
   );
   if (!link) return "";
 
@@ -198,9 +201,9 @@ function durationNote(row, way, points) {
 }
 
 // AppendNote labels the time from the first request to a follower until the commit, if it fits.
-function AppendNote({ way, points }) {
-  const committed = points[way.hops.findIndex(hop => hop.step === "committed")];
-  const sent = points[way.links.find(link => link.kind === "request")?.from];
+function AppendNote({ timeline, points }) {
+  const committed = points[timeline.hops.findIndex(hop => hop.step === "committed")];
+  const sent = points[timeline.links.find(link => link.kind === "request")?.from];
   if (!committed || !sent || committed.x - sent.x <= 210) return null;
   return html`<text x=${sent.x + 12} y=${sent.y + 4.5} class="soft clear">${say("appends")}</text>`;
 }
