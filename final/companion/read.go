@@ -63,6 +63,7 @@ type reading struct {
 // A part is a section of a [reading], rendered as HTML.
 type part struct {
 	ID, Heading string
+	Anchor      string    // the heading's anchor on GitHub, if other pages may link to it and it is not ID
 	Number      int       // the number of a walk's stop or of a lesson's section, or 0
 	Code        *code     // a stop's code, or nil
 	Versions    *versions // etcd's code, or nil
@@ -197,6 +198,8 @@ func (c *companion) part(p *page, w, english walk.Walk, i int, chunk walk.Text) 
 		result = part{ID: anchor(heading), Heading: heading}
 	case s.Kind == walk.InLesson:
 		result.Number = i
+	case s.Kind == walk.Bug || s.Kind == walk.Without:
+		result.Anchor = anchor(heading)
 	case s.Kind == walk.AtStop:
 		result.Code = c.stopCode(p, english, english.Stops[s.Stop-1])
 	}

@@ -25,7 +25,7 @@ const topOf = element => element.getBoundingClientRect().top;
 function sectionAt(hash) {
   const isNamed = id =>
     hash === "#" + id || hash?.toUpperCase() === "#" + encodeURI(id).toUpperCase();
-  return sections.find(section => isNamed(section.id));
+  return sections.find(section => isNamed(section.id) || isNamed($("h2[id]", section)?.id));
 }
 
 // enter makes a section the current one.
