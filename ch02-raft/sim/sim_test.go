@@ -131,7 +131,8 @@ func TestACrashDuringAWriteSendsNoReply(t *testing.T) {
 	}
 }
 
-// This test covers the actions that are never drawn at random.
+// Some actions are never drawn at random, and occur only in cases that are written by hand. Each must take
+// effect: a restart, the healing of a partition, a compaction and a jump of a clock.
 func TestHandWrittenActions(t *testing.T) {
 	s, err := New(toy{}, steady(
 		Action{At: 20 * Tick, Kind: Crash, Node: 2}, Action{At: 50 * Tick, Kind: Restart, Node: 2},
@@ -152,7 +153,7 @@ func TestHandWrittenActions(t *testing.T) {
 	require.True(t, down && apart)
 	f := s.Frame()
 	require.NotZero(t, f.Servers[0].Snapshot)
-	require.Greater(t, s.Stats().Ticks, int64(3*200+500))
+	require.Greater(t, s.Stats().Ticks, int64(3*200+500)) // Three servers tick 200 times, and the jump adds 500.
 }
 
 func TestActionsAndRatesAsText(t *testing.T) {

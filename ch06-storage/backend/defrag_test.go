@@ -381,6 +381,8 @@ func TestTheDiskFillsDuringADefragmentation(t *testing.T) {
 	}
 }
 
+// A defragmentation gives up if its copy would leave less than DiskReserve bytes free. The same amount of free
+// space is enough if DiskReserve is 0, as it is when the member is not running.
 func TestTheCopyLeavesSpaceForWriters(t *testing.T) {
 	b := withLeases(t)
 	b.cfg.DiskReserve = 1000

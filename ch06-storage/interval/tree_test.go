@@ -49,8 +49,8 @@ func TestTreeDocExample(t *testing.T) {
 	require.Empty(t, tree.AppendContaining(nil, []byte("9")))
 }
 
-// The test widens node c without updating the nodes above it. A search that wrongly visits c then
-// returns it, which shows that the search did not skip the subtree.
+// The test makes the interval of c endless, without updating its ancestors. If a search fails to skip the
+// subtree that contains c, then c shows up in the result.
 func TestASearchSkipsSubtreesThatEndBeforeTheKey(t *testing.T) {
 	var tree Tree[string]
 	for i, name := range []string{"a", "b", "c", "d", "e", "f", "g"} {

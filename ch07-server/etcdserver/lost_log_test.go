@@ -155,9 +155,9 @@ func TestPeersSeeAnnouncementsThatAreNotApplied(t *testing.T) {
 	require.Equal(t, m.Cluster().Members(), m.ForPeers().Members())
 }
 
-// A snapshot from the leader can cover announcements. Until the snapshot is applied, they are neither in
-// the log nor in the member list. A response in that interval would make a member that has run look new, so
-// the response must wait.
+// A member proves that it has run before by announcing its client URLs in a log entry. If a snapshot replaces
+// that entry, the URLs are in neither the log nor the member list until the snapshot has been applied. Members
+// must wait until then, or the member would seem never to have run.
 func TestPeersWaitUntilASnapshotIsApplied(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newManualServer(t, quietConfig(t))

@@ -193,6 +193,8 @@ func TestTheLeadershipGoesToTheVoterConnectedLongest(t *testing.T) {
 	require.EqualValues(t, 3, m.Leader(), "only the leader can resign")
 }
 
+// In each case, now is the cluster version, and common is the lowest version among the members, or empty if
+// one of them has not responded. The expected new version is next, which is empty if nothing should change.
 func TestTheClusterVersionNeverDecreases(t *testing.T) {
 	v := func(s string) *version.Version {
 		if s == "" {

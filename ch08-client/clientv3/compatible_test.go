@@ -190,6 +190,8 @@ func TestAnInvalidEndpointUpdateHasAStatusCode(t *testing.T) {
 	require.Equal(t, codes.InvalidArgument, status.Code(err))
 }
 
+// Orphan stops renewing a session's lease, but does not revoke it, so the session can still lock. After Close
+// has revoked the lease, unlocking still succeeds, but locking and closing again fail.
 func TestAnOrphanedSessionCanLockWhileItsLeaseExists(t *testing.T) {
 	session := must(concurrency.NewSession(connect(t, clientv3.Config{})))
 	session.Orphan()
@@ -202,7 +204,7 @@ func TestAnOrphanedSessionCanLockWhileItsLeaseExists(t *testing.T) {
 	require.NoError(t, session.Close())
 	require.NotPanics(t, locker.Unlock)
 	require.NoError(t, mutex.Unlock(t.Context()))
-	require.Equal(t, "\x00", mutex.Key())
+	require.Equal(t, "\x00", mutex.Key()) // etcd's client uses this placeholder after Unlock.
 	require.Equal(t, rpctypes.ErrLeaseNotFound, mutex.Lock(t.Context()))
 	require.Equal(t, rpctypes.ErrLeaseNotFound, mutex.TryLock(t.Context()))
 	require.Equal(t, rpctypes.ErrLeaseNotFound, session.Close())

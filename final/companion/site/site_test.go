@@ -100,6 +100,8 @@ func TestOnlyTrackedFilesArePublished(t *testing.T) {
 	assert.Equal(t, []string{"课程.md"}, names)
 }
 
+// The file get.go looks the same in every language, so it is saved once. The file put.go has a trace point
+// with a translated note, so it is saved once for each language. The test counts the copies by their first lines.
 func TestCodeIsSavedOnceUnlessItsNotesAreTranslated(t *testing.T) {
 	s := newSite(t)
 	for file, versions := range map[string]int{"kv/get.go": 1, "kv/put.go": len(lang.All)} {

@@ -175,10 +175,13 @@ function readAddress() {
 
 const retryMillis = 2000;
 
-// open shows a step of the run at a place, and loads the run if necessary. The default step is that
-// of the run's last act or of its failure. The option "moves" chooses the step by its number of
-// moves instead, "playing" continues playback from there, and "keepsCode" leaves the code of the
-// current section on display. It reports whether it succeeded.
+// open loads the run that place identifies, if necessary, and shows the given step. It reports
+// whether it succeeded. Without a step, it shows the run's last act or its failure. The options are:
+//
+//   moves        Choose the step by its number of moves instead.
+//   playing      Continue playback from that step.
+//   keepsCode    Leave the code of the current section on display.
+//   fromAddress  The place comes from the URL, so do not add it to the browser's history.
 async function open(place, step, options = {}) {
   const { fromAddress, moves } = options;
   const isLatest = beginMove();
@@ -249,7 +252,8 @@ async function load(place) {
 const clampStep = (run, step) => Math.max(0, Math.min(run.steps.length - 1, step));
 const isAtEnd = () => state.step === state.run?.steps.length - 1;
 
-// isEndless reports whether the simulation can continue, because no script says how it ends.
+// isEndless reports whether more steps can be simulated. That is the case if the run is not a scene
+// or the reader has added an act to it, provided that the run has not reached its size limit.
 const isEndless = () => (state.place.do || !state.place.scene) && !state.run.full;
 
 // runsOnItsOwn reports whether a step is beyond the script, if there is one.

@@ -82,7 +82,8 @@ export function prepare(recording, say) {
   };
 }
 
-// labelsOf returns a label for the first step, and for each step that begins a paragraph or an act.
+// labelsOf returns a label for the first step, and for each step that begins a paragraph of the
+// scene's script or carries out a command from the reader.
 function labelsOf(steps, say) {
   return steps.flatMap(({ title, paragraph }, at) => {
     if (at > 0 && !title) return [];
@@ -110,8 +111,8 @@ const roleOf = (node, say) => (node.role === "down" ? say("down") : node.role);
 // isShown reports whether a message is in flight at a step, or arrives or is lost in that step.
 const isShown = (message, step) => message.sent <= step && step <= (message.ended ?? Infinity);
 
-// nextTick returns the first step after the given one at which the clock of a cluster that runs on
-// its own ticks, or -1 if the recording ends before that.
+// nextTick returns the first step after the given one that is a tick of the clock, or -1 if there
+// is none. Only a cluster that runs without a script has such steps.
 export const nextTick = (run, step) => run.steps.findIndex(({ tick }, at) => tick && at > step);
 
 // electionsAt returns the elections that are under way at a step, or have just been won, with the

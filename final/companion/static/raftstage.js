@@ -24,8 +24,9 @@ const bandHeight = clientSize.height + 6; // The client and the votes share a ba
 const tagRoom = 16; // The tags of the lowest nodes hang below the ring.
 const ringGap = 28; // This keeps the names of the logs from being read as labels of the ring.
 
-// A cue's mark may end with the name of a view, as in "S1 lease". A view's Panel takes the place of
-// the logs, or of everything if isAlone is set. Its tallyAt counts something other than votes.
+// views lists the other displays that a cue can select with the last word of its mark, as in
+// "S1 lease". A Panel replaces the logs, or the whole picture if isAlone is set. A tallyAt function
+// replaces the count of votes with a count of an entry's copies or of a read's confirmations.
 const views = {
   copies: { tallyAt: copiesAt },
   read: { tallyAt: roundAt },

@@ -51,6 +51,8 @@ func TestTextsAreConsistentInBothLanguages(t *testing.T) {
 	require.NotZero(t, texts)
 }
 
+// Each key of the map is a part of the problem that textProblem must report for the text. The first text is
+// correct. The second half of the test checks that textsOf finds every way of writing a lang.Text.
 func TestTheTranslationCheckCanFail(t *testing.T) {
 	for wrong, text := range map[string]lang.Text{
 		"":                           {EN: "S%d leads", ZH: "S%d當選。"},

@@ -58,6 +58,8 @@ func TestEndpointsAreAddedAndDeleted(t *testing.T) {
 	require.Equal(t, []*Update{{Op: Delete, Key: "orders/4"}}, <-changes, "an endpoint is deleted with its lease")
 }
 
+// The manager refuses an empty target, a key outside its target, metadata that cannot be encoded, and an
+// unknown operation.
 func TestInvalidEndpoints(t *testing.T) {
 	ctx := soon(t)
 	client := v3rpctest.Client(t, v3rpctest.Start(t))
@@ -69,6 +71,8 @@ func TestInvalidEndpoints(t *testing.T) {
 	require.ErrorContains(t, orders.AddEndpoint(ctx, "orders/1", Endpoint{Metadata: make(chan int)}),
 		"metadata of orders/1")
 	require.Error(t, orders.Update(ctx, []*UpdateWithOpts{{Update: Update{Op: 7, Key: "orders/1"}}}))
+
+	// Canceling the context must close the channel, or the loop would never end.
 	ended, cancel := context.WithCancel(ctx)
 	changes, err := orders.NewWatchChannel(ended)
 	require.NoError(t, err)

@@ -162,7 +162,8 @@ function Cursor({ x, y, half, band, i, previous, view, mark, say }) {
   `;
 }
 
-// Event draws what became of a change. If the member has sent it, it comes down from the history.
+// Event draws a change as a bead on the band of a watch, labeled with its fate. If the member has
+// sent the change, the bead moves down from the axis of the history.
 function Event({ revision, fate, i, previous, view, mark, say }) {
   const place = { x: view.x(revision), y: view.y(i), r: view.r };
   const missed = fate !== "delivered";
