@@ -9,6 +9,8 @@ import (
 
 // Task 1A.3: deleting keys.
 
+// A delete that finds no key adds no revision. Any other delete adds exactly one, however many keys it removes.
+// The example store starts with six changes, so the new ones are those from index 6 on.
 func TestADeleteAddsOneRevision(t *testing.T) {
 	s := example(t)
 	s.delete("b", "")
@@ -33,6 +35,7 @@ func TestADeleteReportsWhatItDeleted(t *testing.T) {
 
 	expect(s, ruleResponse, labelHeaderRevision, 7, s.delete("a", "z").GetHeader().GetRevision())
 
+	// The deleted pairs are returned only on request, and must not share memory with the history.
 	s = example(t)
 	keys := s.read(0)
 	request := &pb.DeleteRangeRequest{Key: []byte("a"), RangeEnd: []byte("z"), PrevKv: true}

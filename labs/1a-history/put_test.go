@@ -35,6 +35,8 @@ func TestThePutsOfATransactionHaveOneRevision(t *testing.T) {
 	expect(s, ruleOneRevision, lang.Text{EN: "keys", ZH: "所有的鍵"}, want, s.read(0))
 }
 
+// The history must not share memory with a request or a response. The test clears the bytes of both, and expects
+// the history to be as before, plus the new put.
 func TestAPutDoesNotChangeThePast(t *testing.T) {
 	s := example(t)
 	past := s.Timeline()
@@ -56,6 +58,7 @@ func (s *store) expectHistory(want string) {
 	expect(s, rulePast, lang.Text{EN: "history", ZH: "歷史"}, "\n"+want, "\n"+got)
 }
 
+// A response has a PrevKv only if the request asks for it and the key exists. The key b has been deleted.
 func TestAPutReportsItsRevisionAndPrevKv(t *testing.T) {
 	s := example(t)
 	r := s.put("a", "v")

@@ -21,6 +21,8 @@ func TestAWatchGetsTheChangesOfItsKeys(t *testing.T) {
 	expect(s, ruleEvents, labelEvents, "6 DELETE b", changes(s.events(w)))
 }
 
+// The store is at revision 6, so after a call to Events, a watcher needs revision 7 next. A watcher that starts
+// in the future keeps its start revision.
 func TestAWatcherAdvances(t *testing.T) {
 	for _, c := range []struct{ from, next int64 }{{2, 7}, {6, 7}, {7, 7}, {9, 9}} {
 		s := example(t)
@@ -41,6 +43,8 @@ func TestACompactionEndsAWatchThatIsBehind(t *testing.T) {
 	expect(s, ruleEnded, "Next", 5, w.Next)
 }
 
+// An event has a PrevKv only if the watch asks for it, the key existed before the event, and the revision before
+// the event has not been compacted.
 func TestAnEventHasThePreviousValue(t *testing.T) {
 	s := example(t)
 	// previous returns the PrevKv of a new watch's first event. It also checks that the event shares no

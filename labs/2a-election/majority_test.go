@@ -34,6 +34,7 @@ func TestAMajorityElectsALeader(t *testing.T) {
 	}
 }
 
+// The candidate needs three of five votes. Neither a repeated vote from server 4 nor a refusal brings it closer.
 func TestEachServerCountsOnce(t *testing.T) {
 	s := start(t, 5)
 	s.Receive(2, 1, &paper.AppendEntries{})
@@ -52,6 +53,8 @@ func TestEachServerCountsOnce(t *testing.T) {
 		paper.Leader, s.Status().Role)
 }
 
+// A new leader appends an empty entry and sends it to both followers. It assumes that their logs end where its
+// own log ended before the election, but does not count any of their entries as matching yet.
 func TestTheFirstEntryOfALeaderIsEmpty(t *testing.T) {
 	s := start(t, 3, servers.WithLog(1, 1))
 	s.campaigns(1)
@@ -113,6 +116,8 @@ func (s *server) read() {
 	require.NoError(s.T, s.Read(1))
 }
 
+// With CheckQuorum, a leader steps down if it does not hear from a majority for an election timeout. The ticks
+// that passed before the election must not count toward that timeout.
 func TestANewLeaderDoesNotStepDownEarly(t *testing.T) {
 	s := start(t, 3, servers.InTerm(1), withCheckQuorum)
 	s.Ticks(shortest)
@@ -132,6 +137,8 @@ func TestAReadWaitsForTheEmptyEntry(t *testing.T) {
 		1, s.acknowledge(3))
 }
 
+// The server leads term 2, steps down, and then leads term 4. What the followers acknowledged in term 2 must
+// count neither toward their matchIndex nor toward confirming a read.
 func TestASecondLeadershipResetsThePeers(t *testing.T) {
 	s := start(t, 3, servers.InTerm(1))
 	s.wins()

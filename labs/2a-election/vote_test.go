@@ -124,6 +124,8 @@ func TestRefusingAVoteDoesNotResetTheTimer(t *testing.T) {
 	refuses(ruleOneVote, upToDate)
 }
 
+// With CheckQuorum, a server refuses its vote for a minimum election timeout after it has heard from a leader. A
+// vote that it has already granted is still granted again if the same candidate repeats the request.
 func TestNoVoteWhileALeaderIsActive(t *testing.T) {
 	s := start(t, 3, servers.InTerm(2), withCheckQuorum)
 	s.Receive(2, 2, &paper.AppendEntries{})

@@ -9,6 +9,7 @@ import (
 
 // Task 2B.1: deciding when an entry is committed.
 
+// The leader's empty entry is committed as soon as a majority has it, and no earlier.
 func TestAMajorityCommits(t *testing.T) {
 	for n := 1; n <= 5; n++ {
 		s := leader(t, n)
@@ -19,6 +20,7 @@ func TestAMajorityCommits(t *testing.T) {
 		s.expectCommit(ruleMajority, 1)
 	}
 
+	// The leader and server 2 have entry 3, and server 4 has entry 2. The highest index on three servers is 2.
 	s := leader(t, 5)
 	s.Write()
 	s.Write()

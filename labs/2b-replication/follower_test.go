@@ -11,6 +11,8 @@ import (
 
 // Task 2B.2: handling AppendEntries on a follower. In these tests, server 2 is the leader.
 
+// The follower's log has the terms 1, 2, 2. It refuses a request whose previous entry is past the end of its log
+// or has another term, and tells the leader which index to try next. A refusal changes nothing.
 func TestThePreviousEntryMustMatch(t *testing.T) {
 	s := start(t, 3, 1, 2, 2)
 	expect(s, rulePrevious, labelReply, "conflict after 5: try 4", s.answer(after(5, 2, 3), 1))
@@ -22,6 +24,7 @@ func TestThePreviousEntryMustMatch(t *testing.T) {
 	expect(s, rulePrevious, lang.Text{EN: "success", ZH: "請求是否被接受"}, true, s.answer(after(0, 0), 0).Success)
 }
 
+// In each case, the follower starts with a log of the terms 1, 1, 2, 2, and want lists the terms afterward.
 func TestOnlyAConflictTruncatesTheLog(t *testing.T) {
 	for _, c := range []struct {
 		reason  lang.Text
@@ -41,11 +44,14 @@ func TestOnlyAConflictTruncatesTheLog(t *testing.T) {
 		expect(s, ruleCut, explain.Sprintf(what, explain.Phrase(c.reason)), c.want, s.terms())
 	}
 
+	// An entry that replaces saved entries must be saved too.
 	s := start(t, 3, 1, 2, 2)
 	s.Receive(2, leaderTerm, after(1, 1, 3))
 	expect(s, ruleSaved, lang.Text{EN: "entries to be saved", ZH: "要落盤的條目數"}, 1, len(s.Output().Save.Entries))
 }
 
+// The follower has five entries, but those past the end of a request may be from an old leader, so it neither
+// acknowledges nor commits them. A request that covers less than an earlier one does not lower the commit index.
 func TestAFollowerCommitsOnlyWhatTheRequestCovers(t *testing.T) {
 	s := start(t, 3, 1, 1, 1, 2, 2)
 	expect(s, ruleProved, labelReply, "success match 2", s.answer(after(1, 1, 1), 1))
@@ -58,6 +64,8 @@ func TestAFollowerCommitsOnlyWhatTheRequestCovers(t *testing.T) {
 	s.expectCommit(ruleFollow, 3)
 }
 
+// The first request matches the log, and the second is refused. Both must reset the election timer and identify
+// the leader, and both replies must echo the request's stamp.
 func TestEveryRequestIsAHeartbeat(t *testing.T) {
 	for _, a := range []*paper.AppendEntries{after(1, 1), after(5, 1)} {
 		s := start(t, 3, 1)

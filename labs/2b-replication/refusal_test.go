@@ -28,6 +28,8 @@ func sending(t *testing.T, match, next uint64) *server {
 	return s
 }
 
+// A probe is an AppendEntries without entries. Server 2 reports that its entries from index 4 on have term 3,
+// which the leader's log lacks, so the leader asks whether entry 3 matches.
 func TestARefusalStartsAProbe(t *testing.T) {
 	s := sending(t, 0, 8)
 	sent := s.refuse(6, 4, 3)
@@ -37,6 +39,8 @@ func TestARefusalStartsAProbe(t *testing.T) {
 	expect(s, ruleSkip, lang.Text{EN: "message", ZH: "發出的訊息"}, "to 2: prev 3/t2 commit 0", sent[0])
 }
 
+// The leader's log begins with the terms 1, 1, 2, 2, 4, 4. In each case, index and term are the ConflictIndex and
+// ConflictTerm of the refusal, and want is the new nextIndex.
 func TestARefusalSkipsATerm(t *testing.T) {
 	for _, c := range []struct {
 		reason            lang.Text
@@ -52,11 +56,14 @@ func TestARefusalSkipsATerm(t *testing.T) {
 		expect(s, ruleSkip, what, c.want, s.nextIndex())
 	}
 
+	// Whatever the refusal says, nextIndex stays above matchIndex, which is 4 here.
 	s := sending(t, 4, 8)
 	s.refuse(6, 2, 0)
 	expect(s, ruleMatched, "nextIndex", 5, s.nextIndex())
 }
 
+// A refusal is out of date if the index that it refuses is not strictly between matchIndex and nextIndex. While
+// the leader is probing, only a refusal of the current probe counts.
 func TestAnOldRefusalIsIgnored(t *testing.T) {
 	ignored := func(s *server, prev uint64) {
 		t.Helper()
@@ -69,6 +76,7 @@ func TestAnOldRefusalIsIgnored(t *testing.T) {
 	ignored(sending(t, 0, 6), 6)
 
 	s := sending(t, 0, 8)
+	// This refusal starts a probe whose previous entry is at index 5.
 	s.refuse(6, 6, 0)
 	ignored(s, 6)
 	ignored(s, 3)

@@ -44,6 +44,7 @@ func TestOnlyAppliedEntriesAreCompacted(t *testing.T) {
 	}
 }
 
+// The first call compacts the log up to 30. The later calls name that index or an earlier one, and have no effect.
 func TestACompactedIndexChangesNothing(t *testing.T) {
 	s := start(t, 20, 30, 40)
 	for _, index := range []uint64{30, 30, 29, 10} {
@@ -52,6 +53,8 @@ func TestACompactedIndexChangesNothing(t *testing.T) {
 	}
 }
 
+// Server 2's log ends at 5, and the leader has compacted its own up to 40. The leader sends its snapshot, does
+// not count it as received yet, and sends it again if it turns out to be lost.
 func TestAFollowerFarBehindIsSentTheSnapshot(t *testing.T) {
 	s := leader(t)
 	s.compact(ruleCompact, 40)

@@ -10,6 +10,8 @@ import (
 
 // Task 2C.3: receiving a snapshot on a follower.
 
+// The snapshot ends with entry 10 of term 3. The follower's log has 7, 10 or 15 entries, so it either lacks entry
+// 10 or has it with term 2.
 func TestASnapshotReplacesAShortOrConflictingLog(t *testing.T) {
 	for _, twos := range []int{2, 5, 10} {
 		s := start(t, 5, twos, 3)
@@ -39,6 +41,8 @@ func TestTheLogContinuesAfterTheSnapshot(t *testing.T) {
 	}
 }
 
+// The follower already has the snapshot's last entry, which is entry 6 of term 2. It keeps its log, and applies
+// its own entries up to 6 instead of the snapshot.
 func TestALogThatHoldsTheSnapshotIsKept(t *testing.T) {
 	s := start(t, 5, 10, 3)
 	s.receiveSnapshot(6, 2)
@@ -59,6 +63,8 @@ func TestALateSnapshotChangesNothing(t *testing.T) {
 	}
 }
 
+// The follower has 15 entries, of which 8 are committed. Whether a snapshot ends among the committed entries,
+// later in the log or past its end, the follower replies, and treats the message as a heartbeat.
 func TestEverySnapshotIsAnswered(t *testing.T) {
 	for _, index := range []uint64{6, 10, 20} {
 		s := start(t, 5, 10, 8)

@@ -11,6 +11,8 @@ import (
 
 // Task 2C.1: handling the follower's reply.
 
+// After server 2 confirms a snapshot up to 48, the leader sends the remaining entries. A late reply for an older
+// snapshot does not lower matchIndex.
 func TestReplicationResumesAfterTheReply(t *testing.T) {
 	s := leader(t)
 	s.refuse(50, 45)
@@ -22,6 +24,8 @@ func TestReplicationResumesAfterTheReply(t *testing.T) {
 	expect(s, ruleResume, "matchIndex", 48, match)
 }
 
+// A reply to a snapshot confirms a read just as a reply to a heartbeat does. The read waits for round 2, so the
+// reply in round 1 answers no read, and the reply in round 2 answers one.
 func TestTheReplyConfirmsTheLeader(t *testing.T) {
 	s := leader(t)
 	s.Acknowledge(3, 51, 1)

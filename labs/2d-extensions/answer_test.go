@@ -10,6 +10,8 @@ import (
 
 // Task 2D.1: answering a pre-vote.
 
+// A server refuses a pre-vote if it has heard from a leader recently, if the candidate's log is out of date, or
+// if it is the leader itself. Having voted for another server in the same term is no reason to refuse.
 func TestAPreVoteNeedsNoLeaderAndAnUpToDateLog(t *testing.T) {
 	s := start(t, 3)
 	s.Receive(2, 3, &paper.RequestVote{LastLogIndex: 2, LastLogTerm: 2})

@@ -12,6 +12,8 @@ import (
 
 var granted = &paper.PreVoteReply{VoteGranted: true}
 
+// A follower that stops hearing from its leader asks for pre-votes after each timeout, without changing its term
+// or its vote. It also abandons read 7, which it had forwarded to that leader, so a late reply is ignored.
 func TestAServerThatIsCutOffKeepsItsTerm(t *testing.T) {
 	s := start(t, 3, withPreVote)
 	s.Receive(2, 3, &paper.RequestVote{LastLogIndex: 2, LastLogTerm: 2})
@@ -38,6 +40,8 @@ func TestAServerThatIsCutOffKeepsItsTerm(t *testing.T) {
 	expect(s, ruleForwarded, labelAnswered, "[]", s.answered())
 }
 
+// The server needs three of four pre-votes, including its own. A repeated grant and a refusal do not count. In a
+// cluster of one, the server's own pre-vote and vote make it the leader.
 func TestAMajorityStartsTheElection(t *testing.T) {
 	s := start(t, 4, withPreVote)
 	s.Ticks(servers.Timeout)
@@ -54,6 +58,7 @@ func TestAMajorityStartsTheElection(t *testing.T) {
 	expect(s, ruleCount, labelRole, paper.Leader, s.Status().Role)
 }
 
+// Servers 2 and 3 would make a majority with server 1, but they grant their pre-votes in different attempts.
 func TestEarlierPreVotesDoNotCount(t *testing.T) {
 	s := start(t, 5, withPreVote)
 	for from := uint64(2); from <= 3; from++ {

@@ -10,6 +10,8 @@ import (
 
 // Task 2D.3: serving reads without appending to the log.
 
+// Round 1 of the heartbeats began before the read, so replies to it do not count. The read needs two followers to
+// reply to round 2. A leader without followers answers immediately.
 func TestAReadNeedsALaterRound(t *testing.T) {
 	s := leader(t, 5)
 	s.read(7)
@@ -37,6 +39,7 @@ func TestAReadUsesTheCommitIndexAtItsStart(t *testing.T) {
 	s.Acknowledge(2, 5, 2)
 	expect(s, ruleIndex, labelAnswered, "[read 7 at index 4]", s.answered())
 
+	// If the leader has not committed its empty entry yet, the read uses that entry's index, which is 3.
 	s = start(t, 3)
 	s.Lead()
 	s.Output()
@@ -64,6 +67,8 @@ func TestReadsShareARound(t *testing.T) {
 	expect(s, ruleShared, labelAnswered, "[read 8 at index 3 read 9 at index 3]", s.answered())
 }
 
+// The queue remembers which server asked for a read, so that the reply goes to that server. It holds at most
+// maxReads reads, which is 1024.
 func TestReadsWaitInALimitedQueue(t *testing.T) {
 	s := leader(t, 3)
 	s.Receive(3, 3, &paper.ReadIndex{ID: 7})
@@ -82,6 +87,8 @@ func TestReadsWaitInALimitedQueue(t *testing.T) {
 	expect(s, ruleBusy, lang.Text{EN: "reads accepted", ZH: "被接受的讀請求數"}, 1024, accepted)
 }
 
+// In each case, a follower acknowledges the log up to match, in reply to a heartbeat that is age ticks old. The
+// column want lists the reads that are then answered immediately. Such a read must not be answered again later.
 func TestALeaseReadNeedsNoRound(t *testing.T) {
 	for _, c := range []struct {
 		leaseRead bool

@@ -11,6 +11,8 @@ import (
 
 // Task 2D.4: leadership transfer.
 
+// A target that has the whole log gets TimeoutNow immediately, and the leader stops accepting proposals. A target
+// that lacks an entry gets TimeoutNow only after it has acknowledged that entry.
 func TestATransferTargetCatchesUpFirst(t *testing.T) {
 	s := leader(t, 3)
 	s.transfer(2)
@@ -30,6 +32,8 @@ func TestATransferTargetCatchesUpFirst(t *testing.T) {
 	expect(s, ruleHandOver, labelTimeoutNowTo, "[2]", s.sentTo(paper.KindTimeoutNow))
 }
 
+// Transfer does nothing on a follower, or if the target is the leader itself, an unknown server, or the target of
+// the transfer that is already in progress.
 func TestSomeTransfersAreIgnored(t *testing.T) {
 	ignored := func(s *server, to uint64) {
 		t.Helper()
@@ -48,6 +52,8 @@ func TestSomeTransfersAreIgnored(t *testing.T) {
 	ignored(s, 2)
 }
 
+// The leader accepts proposals again if a transfer has not finished within an election timeout. The transfer to
+// server 3 replaces the one to server 2, and gets a full timeout of its own.
 func TestATransferTimesOut(t *testing.T) {
 	s := leader(t, 3)
 	for to := uint64(2); to <= 3; to++ {

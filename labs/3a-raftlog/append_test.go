@@ -45,6 +45,8 @@ func TestALateAppendTruncatesNothing(t *testing.T) {
 	expect(n, ruleLate, labelEntriesToSave, show(entries(6, 1)), show(rd.Entries))
 }
 
+// The lists hold the terms of entries. The node has the entries in stored on disk, and those in unstable only in
+// memory. A new leader then sends the entries in from, which follow index prev, and want is the resulting log.
 func TestAConflictReplacesTheTail(t *testing.T) {
 	for _, c := range []struct {
 		name             string

@@ -37,6 +37,8 @@ func TestAChangeWaitsUntilTheLastOneIsApplied(t *testing.T) {
 	expect(n, ruleOneChange, labelOutcomes, "[empty]", outcomes)
 }
 
+// Only the first change in a proposal is kept. The next Ready applies just the write that precedes that change,
+// so the change is still pending, and another one is refused.
 func TestTwoChangesInOneProposal(t *testing.T) {
 	n := alone(t)
 	what := lang.Text{EN: "a write, add node 2, add node 3", ZH: "普通寫入、加入節點2、加入節點3"}

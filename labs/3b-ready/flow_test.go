@@ -45,6 +45,8 @@ func TestWhenAMemberIsPaused(t *testing.T) {
 	}
 }
 
+// Sending a probe sets ProbeSent, but neither advances Next nor uses the window. The first probe here has
+// entries. The second, which is sent after node 2 was unreachable, has none.
 func TestOneProbeAtATime(t *testing.T) {
 	n := probing(t, 3, 3)
 	expectProbe := func(next int) {
@@ -63,6 +65,8 @@ func TestOneProbeAtATime(t *testing.T) {
 	expectProbe(4)
 }
 
+// The window holds three messages of two entries each. A message leaves the window only when its last entry is
+// acknowledged, and the leader then sends another one. While the window is full, only an empty MsgApp is sent.
 func TestTheWindowSlides(t *testing.T) {
 	n := probing(t, 15, 3)
 	n.expectSent(ruleWindow, "[[4 5] [6 7] [8 9]]", n.acknowledge(2, 3))

@@ -52,11 +52,14 @@ func TestANewTermOrVoteMakesEverythingWait(t *testing.T) {
 		}
 	}
 
+	// A Ready that changes nothing, or only the commit index, delays nothing.
 	p := newPlanner(t, raft.StateFollower)
 	p.expectSend(ruleTerm, now, raft.Ready{}, pb.MsgHeartbeatResp)
 	p.expectSend(ruleTerm, now, raft.Ready{HardState: pb.HardState{Term: 2, Commit: 3}}, pb.MsgHeartbeatResp)
 }
 
+// A promise is a message that depends on what the node has saved. If a Ready contains one, all of its messages
+// wait for the save. Without one, they are all sent immediately.
 func TestVotesAndAcksWaitForTheSave(t *testing.T) {
 	for _, role := range []raft.StateType{raft.StateFollower, raft.StateCandidate} {
 		for _, promise := range []pb.MessageType{pb.MsgAppResp, pb.MsgVote, pb.MsgVoteResp, pb.MsgPreVoteResp} {
@@ -72,15 +75,19 @@ func TestALeaderSendsWhileItWrites(t *testing.T) {
 	p := newPlanner(t, raft.StateLeader)
 	p.expectSend(ruleLeader, now, raft.Ready{Entries: entries(1, 2)}, pb.MsgApp, pb.MsgVoteResp)
 
+	// After the leader steps down, its acknowledgments wait again, even in a later Ready that has no SoftState.
 	stepDown := raft.Ready{SoftState: &raft.SoftState{RaftState: raft.StateFollower}}
 	p.expectSend(ruleLeader, afterSave, stepDown, pb.MsgAppResp)
 	p.expectSend(ruleLeader, afterSave, raft.Ready{}, pb.MsgAppResp)
 }
 
+// Of the committed entries 4 to 6, only those that are already on disk may be applied before the save. If the
+// Ready has a snapshot, none of them may.
 func TestOnlyStoredEntriesAreAppliedEarly(t *testing.T) {
 	for _, role := range []raft.StateType{raft.StateFollower, raft.StateLeader} {
 		newPlanner(t, role).expectApply(ruleApply, 3, raft.Ready{})
 		newPlanner(t, role).expectApply(ruleApply, 0, raft.Ready{Snapshot: snapshot(3)})
+		// The entries to save begin at index 3, 4 and so on, and stored counts the committed entries before them.
 		for i, stored := range []int{0, 0, 1, 2, 3, 3} {
 			newPlanner(t, role).expectApply(ruleApply, stored, raft.Ready{Entries: entries(3+uint64(i), 9)})
 		}
@@ -93,6 +100,7 @@ func TestAPlanReportsTheLastConfChange(t *testing.T) {
 	log := entries(1, 6)
 	log[1].Type, log[3].Type, log[5].Type = pb.EntryConfChange, pb.EntryConfChangeV2, pb.EntryConfChange
 
+	// With 0 to 5 entries committed, want is the index of the last change among them, or 0 if there is none.
 	for committed, want := range []int{0, 0, 2, 2, 4, 4} {
 		plan := p.Plan(raft.Ready{Entries: log[3:], CommittedEntries: log[:committed]})
 		what := lang.Text{

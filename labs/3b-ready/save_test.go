@@ -87,6 +87,8 @@ func TestAReadyIsSavedInOrder(t *testing.T) {
 	}
 }
 
+// SaveReady returns the first error and writes nothing after it. The error comes from the log's first call, then
+// from its second call, and finally from the in-memory storage.
 func TestAnErrorEndsTheSave(t *testing.T) {
 	for failing := 1; failing <= 2; failing++ {
 		r := newRecorder(t, failing)

@@ -22,6 +22,8 @@ func (n *node) change(transition pb.ConfChangeTransition, text string) *pb.ConfS
 	return n.ApplyConfChange(pb.ConfChangeV2{Transition: transition, Changes: changes})
 }
 
+// Each change builds on the previous one. In want, "&&" separates the new voters of a joint configuration from
+// the old ones. An empty list of changes leaves the joint configuration.
 func TestChangesAreApplied(t *testing.T) {
 	n := start(t, three)
 	for _, c := range []struct {
@@ -58,6 +60,8 @@ func TestAnImpossibleChangePanics(t *testing.T) {
 	n.change(pb.ConfChangeTransitionAuto, "")
 }
 
+// A leader that removes itself steps down. A follower that is removed must not do the same, because it would
+// forget its leader.
 func TestOnlyALeaderReactsToItsRemoval(t *testing.T) {
 	n := lead(t, three)
 	n.change(pb.ConfChangeTransitionAuto, "r1")
@@ -84,6 +88,8 @@ func (n *node) leavesSent() (indexes []uint64) {
 	return indexes
 }
 
+// Once the leader has applied its empty entry, it appends and sends entry 6, which leaves the joint
+// configuration. Applying entry 5 while entry 6 is still pending must not make it append another such entry.
 func TestAutoLeaveIsProposedOnce(t *testing.T) {
 	n := lead(t, joint)
 	n.propose(5)
@@ -102,6 +108,8 @@ func TestAutoLeaveIsProposedOnce(t *testing.T) {
 	expect(n, ruleOnce, labelLastIndex, 6, n.lastIndex())
 }
 
+// A follower never appends the entry that leaves a joint configuration, but it does so after it becomes the
+// leader. A leader appends no such entry if its configuration is not joint, or does not have AutoLeave set.
 func TestOnlyALeaderProposesAutoLeave(t *testing.T) {
 	n := start(t, joint)
 	n.apply()

@@ -10,6 +10,8 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
+// A follower forwards its own reads, b and c, to the leader. It drops read a, which arrives before it knows a
+// leader, and read d, which comes from another node.
 func TestAFollowerAsksItsLeader(t *testing.T) {
 	n := start(t, three)
 	n.read("a")

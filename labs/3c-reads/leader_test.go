@@ -8,6 +8,8 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
+// A new leader starts no round of heartbeats for its reads until its empty entry is committed. Even then, the
+// reads are answered only after a quorum has responded.
 func TestANewLeaderWaitsForItsCommit(t *testing.T) {
 	n := start(t, three)
 	n.elect()
@@ -22,6 +24,8 @@ func TestANewLeaderWaitsForItsCommit(t *testing.T) {
 	n.expectAnswered(ruleCommit, "a@4", "b@4")
 }
 
+// The reads a, b and c start the rounds 1, 2 and 3. A quorum for round 1 answers only a, and a quorum for round 3
+// answers the other two. Each read gets the commit index from the time at which it arrived.
 func TestAReadWaitsForItsOwnRound(t *testing.T) {
 	n := lead(t, five)
 	n.read("a")
@@ -39,6 +43,8 @@ func TestAReadWaitsForItsOwnRound(t *testing.T) {
 	n.expectAnswered(ruleRound, "a@4", "b@4", "c@5")
 }
 
+// A response without a round, a repeated response and a response from the learner, node 6, do not count toward
+// the quorum. A late response to an earlier round does not undo a node's response to a later one.
 func TestAReadNeedsAQuorumOfVoters(t *testing.T) {
 	n := lead(t, five)
 	n.read("a")
@@ -56,6 +62,7 @@ func TestAReadNeedsAQuorumOfVoters(t *testing.T) {
 	n.ack(2, 4)
 	n.expectAnswered(ruleQuorum, "a@4", "b@4")
 
+	// In a joint configuration, the first two responses make a majority of only the new or only the old voters.
 	for _, order := range [][]uint64{{4, 5, 2}, {2, 3, 4}} {
 		n = lead(t, joint)
 		n.read("a")
@@ -66,6 +73,8 @@ func TestAReadNeedsAQuorumOfVoters(t *testing.T) {
 	}
 }
 
+// Node 2 responds to the listed rounds at tick 5. The lease counts from the start of the latest of those rounds, not
+// from the response. Read a arrives in the lease's last tick and is answered, but read b is one tick too late.
 func TestALeaseBeginsWithItsRound(t *testing.T) {
 	for _, rounds := range [][]int{{2}, {2, 4}, {3, 3, 1}} {
 		n := lead(t, three, withLease)

@@ -65,6 +65,8 @@ func TestTheNextAddressIsTried(t *testing.T) {
 	expectStreams(t, ruleNext, what, 0, urlOf(other))
 }
 
+// Both streams dial the first URL and time out. The first failure moves member a on to the second URL, and the
+// second failure must not move it back. A failure must also be harmless if the list of URLs has become empty.
 func TestAStaleFailureChangesNothing(t *testing.T) {
 	what := lang.Text{EN: "streams to a, half a second after both dials have failed", ZH: "兩次連線都失敗之後再過半秒，b發訊息給a所走的通道"}
 	expectStreams(t, ruleStale, what, 1500*time.Millisecond, cutOff, urlOf(other))

@@ -58,6 +58,8 @@ func TestAMessageMayComeInPieces(t *testing.T) {
 	expectDecoded(t, ruleRebuilt, pieces, []pb.Message{first, second})
 }
 
+// Each case is the beginning of an append in the short form, with counts or lengths that the decoder must not
+// trust. If ends is set, the decoder must fail immediately, and if tooLong is set, its error must name the limit.
 func TestAWrongLengthCostsNoMemory(t *testing.T) {
 	const limit, entryWeight = rafthttp.MaxMessageBytes, 64
 	// firstOfTwo announces two entries, and contains the first one, which is two bytes long.

@@ -50,6 +50,8 @@ func TestConsecutiveAppendsUseTheShortForm(t *testing.T) {
 	expectEncoded(t, ruleShort, []pb.Message{first, second, empty}, want)
 }
 
+// An append needs the long form if it does not continue where the previous one ended, if it starts a new term, or
+// if its preceding entry is from another term. Only the append named next has none of these properties.
 func TestOtherAppendsUseTheLongForm(t *testing.T) {
 	first := appends(me, other, 3, 10, 3, 9, newEntries(11, 3, 2)...)
 	back := appends(me, other, 3, 11, 3, 9, newEntries(12, 3, 1)...)
@@ -68,6 +70,8 @@ func TestOtherAppendsUseTheLongForm(t *testing.T) {
 	expectEncoded(t, ruleBytes, messages, want)
 }
 
+// An idle stream carries link heartbeats, each of which is a single zero byte. They must not disturb the encoding
+// of the append that follows.
 func TestALinkHeartbeatIsOneByte(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, b := startPair(t)

@@ -25,6 +25,8 @@ func TestEntriesComeBackInOrder(t *testing.T) {
 	b.close().expectEntries(ruleOrder, walpb.Snapshot{}, entries(1, 1, 1, 1, 1, 2, 2))
 }
 
+// The log starts with five entries of term 1, and each list in again is then saved on top. The subtest's name
+// says what is replaced. The arguments of entries are the first index, followed by the term of each entry.
 func TestALaterEntryReplacesTheOldOne(t *testing.T) {
 	for _, c := range []struct {
 		reason string

@@ -30,6 +30,7 @@ func TestARecordThatLacksASectorIsTorn(t *testing.T) {
 	b, file, records := smallLog(t, large(4, 1, 2300))
 	last := records[len(records)-1]
 	n := 0
+	// This loop visits each 512-byte sector that lies wholly in the record, after its 8-byte length field.
 	for at := (last.Offset + 8 + 511) / 512 * 512; at+512 <= last.end(file); at += 512 {
 		content := zeroed(file, at, at+512)
 		b.put(content, lang.Text{
@@ -47,6 +48,8 @@ func TestARecordThatLacksASectorIsTorn(t *testing.T) {
 	expect(b, ruleSector, lang.Text{EN: "sectors tried", ZH: "試過的磁區數"}, 4, n)
 }
 
+// A crash can cut a record short or leave whole sectors zero, but it cannot flip a bit or zero only part of a
+// sector. Repair must refuse such damage, even in the last record.
 func TestARecordThatWasAlteredIsNotTorn(t *testing.T) {
 	b, file, records := smallLog(t, entries(4, 1)[0])
 	last := records[len(records)-1]
@@ -92,6 +95,8 @@ func TestARecordThatWasAlteredIsNotTorn(t *testing.T) {
 	}
 }
 
+// Only the end of the log can be torn. If any data follows a damaged record, Repair must refuse, even if the
+// damage looks like that of a crash.
 func TestARecordFollowedByDataIsNotTorn(t *testing.T) {
 	b := begin(t, 1<<16)
 	b.save(0, large(1, 1, 2300))
@@ -100,6 +105,7 @@ func TestARecordFollowedByDataIsNotTorn(t *testing.T) {
 	old := records[3]
 	expect(b, ruleFollows, lang.Text{EN: "type of the fourth record", ZH: "第四筆記錄的型別"}, wal.EntryType, old.rec.Type)
 
+	// This is the start of the first 512-byte sector after the record's 8-byte length field.
 	at := (old.Offset + 8 + 511) / 512 * 512
 	content := zeroed(file, at, at+512)
 	b.put(content, lang.Text{

@@ -18,6 +18,8 @@ func filling(term, index uint64) pb.Entry {
 	return pb.Entry{Term: term, Index: index, Data: make([]byte, small)}
 }
 
+// A cut finishes the full segment, 0-0.wal, and turns the spare file 0.tmp into the next segment, 1-2.wal. With
+// unsafeNoFsync, the full segment is not synced, but the other steps are the same.
 func TestTheStepsOfACut(t *testing.T) {
 	const next = "write 0.tmp, sync 0.tmp, rename 0.tmp, syncDir wal, open 1-2.wal]"
 	m := begin(t, small)
@@ -36,6 +38,8 @@ func TestTheStepsOfACut(t *testing.T) {
 	expect(m, ruleSteps, labelCalls, "[write 0-0.wal, truncate 0-0.wal, "+next, calls)
 }
 
+// Entry 3 of term 2 replaces the entries 3 to 5 and fills the segment. The next segment must therefore be named
+// after index 4, not 6, and must begin with the last HardState.
 func TestTheNextSegmentContinuesTheLog(t *testing.T) {
 	m := begin(t, small)
 	m.save(state(2, 3, 1), entries(1, 1, 5)...)
@@ -45,6 +49,8 @@ func TestTheNextSegmentContinuesTheLog(t *testing.T) {
 	m.expectRecords(ruleHead, "1-4.wal", "[term 2 vote 3 commit 1, entry 4/t2]")
 }
 
+// The test measures some records, and then writes them again to segments with no byte and with one byte to spare.
+// Only the segment with no byte to spare is cut.
 func TestWhenASegmentIsFull(t *testing.T) {
 	write := func(segmentBytes int64) *member {
 		m := begin(t, segmentBytes)
@@ -62,6 +68,7 @@ func TestWhenASegmentIsFull(t *testing.T) {
 		m.expectRecords(ruleFull, "0-0.wal", all)
 	}
 
+	// An empty Save does nothing, even if the segment is already full.
 	m := begin(t, 8)
 	expect(m, ruleNoSync, labelCalls, noCalls, m.save(unchanged))
 }

@@ -24,6 +24,8 @@ func TestEntriesComeBeforeTheState(t *testing.T) {
 		"[entry 1/t1, entry 2/t1, term 1 vote 1 commit 2, entry 3/t1, term 2 vote 0 commit 2]")
 }
 
+// A Save syncs if it has entries, a new term or a new vote. An empty Save, or one that changes only the commit
+// index, does not touch the disk.
 func TestWhatMustBeSynced(t *testing.T) {
 	m := begin(t, neverFull)
 	expect(m, ruleSync, labelCalls, oneSync, m.save(state(1, 0, 0), entries(1, 1, 3)...))
@@ -34,6 +36,8 @@ func TestWhatMustBeSynced(t *testing.T) {
 	expect(m, ruleNoSync, labelCalls, noCalls, m.save(state(2, 3, 4)))
 }
 
+// A new commit index is normally not synced. The exception is the one that first reaches a recorded snapshot,
+// because it makes that snapshot valid.
 func TestCommittingASnapshotIsSynced(t *testing.T) {
 	m := begin(t, neverFull)
 	m.save(state(1, 1, 0), entries(1, 1, 4)...)
@@ -42,6 +46,7 @@ func TestCommittingASnapshotIsSynced(t *testing.T) {
 	expect(m, ruleCommit, labelCalls, oneSync, m.save(state(1, 1, 3)))
 	expect(m, ruleNoSync, labelCalls, noCalls, m.save(state(1, 1, 4)))
 
+	// If entries follow the snapshot, a state that commits the snapshot is written before them.
 	m = begin(t, neverFull)
 	m.must(m.saveRecord(at(1, 5)))
 	expect(m, ruleCommit, labelCalls, oneSync, m.save(state(1, 1, 6), entries(1, 6, 6)...))

@@ -16,6 +16,7 @@ import (
 	"insideetcd/labs/internal/explain"
 )
 
+// A snapshot file is loaded only if both its term and its index are in the list that is passed to load.
 func TestTheNewestListedSnapshotIsLoaded(t *testing.T) {
 	m := begin(t, neverFull)
 	m.must(errors.Join(m.saveFile(at(1, 3)), m.saveFile(at(2, 6)), m.saveFile(at(2, 9))))
@@ -33,6 +34,8 @@ func TestADamagedFileIsSkipped(t *testing.T) {
 	expect(m, ruleNamed, labelLoaded, "[snapshot 3/t1]", m.load(at(1, 3), at(2, 6)))
 }
 
+// The log grows by one segment at a time. A snapshot becomes valid once the last HardState commits its index,
+// which never happens for the snapshot at index 9.
 func TestOnlyCommittedSnapshotsAreValid(t *testing.T) {
 	l := byHand(t)
 	l.segment(0, at(0, 0), at(1, 5))
@@ -43,6 +46,8 @@ func TestOnlyCommittedSnapshotsAreValid(t *testing.T) {
 	expect(l, ruleValid, labelValid, show(at(0, 0), at(1, 5), at(1, 6)), l.valid())
 }
 
+// The snapshot at index 2 is committed, but its record is in the first segment. Reading from index 2 begins with
+// the second segment, and so would never find that record.
 func TestASnapshotInASkippedSegmentIsNotValid(t *testing.T) {
 	l := byHand(t)
 	l.segment(0, at(0, 0), at(1, 2), pb.Entry{Term: 1, Index: 1})
@@ -50,6 +55,8 @@ func TestASnapshotInASkippedSegmentIsNotValid(t *testing.T) {
 	expect(l, ruleSkipped, labelValid, show(at(0, 0)), l.valid())
 }
 
+// A torn record ends the log. Here it is the HardState that commits the snapshot at index 9, so only the earlier
+// snapshot is valid. A complete record that cannot be decoded is an error.
 func TestOnlyATornRecordIsTolerated(t *testing.T) {
 	l := byHand(t)
 	path, content := l.segment(0, at(1, 5), state(1, 1, 5), at(1, 9), state(1, 1, 9))

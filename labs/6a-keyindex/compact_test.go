@@ -20,6 +20,8 @@ func example(t *testing.T) *store {
 		txn{"-k", "+k"}, txn{"+x"}, txn{"-k"}, txn{"+x"}, txn{"+x"})
 }
 
+// A change is written as its main revision and its position in the transaction. For example, "9.1" is the second
+// change of revision 9.
 func TestAReadFindsTheNewestChangeUpToItsRevision(t *testing.T) {
 	s := example(t)
 	for _, c := range []struct {
@@ -40,6 +42,7 @@ func TestAReadFindsTheNewestChangeUpToItsRevision(t *testing.T) {
 	expect(s, ruleRead, lang.Text{EN: "a read of k at 3", ZH: "在revision 3讀取k"}, "3.0", s.finds("k", 3))
 }
 
+// Each case compacts the example at a revision, and lists the changes of k that remain on disk. A † marks a deletion.
 func TestCompactionKeepsWhatAReadFinds(t *testing.T) {
 	for _, c := range []struct {
 		at   int64
@@ -68,6 +71,8 @@ func TestTheDeletionAtTheCompactRevisionStays(t *testing.T) {
 	expect(s, ruleEvent, diskLabel, "11.0†", s.disk("k"))
 }
 
+// Revision 9 deletes k and puts it again. A read at 9 finds the put, and a compaction at 9 keeps both changes. A
+// compaction after such a transaction keeps only its last put.
 func TestADeletionAndAPutInOneTransaction(t *testing.T) {
 	s := example(t)
 	expect(s, ruleSame, lang.Text{EN: "a read of k at 9", ZH: "在revision 9讀取k"}, "9.1", s.finds("k", 9))

@@ -11,6 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// Three watchers start in the past, and one step of the sync loop brings all of them up to date. W3 watches a key
+// that has no events, so it gets no response.
 func TestCatchingUp(t *testing.T) {
 	s := stored(t, "+a", "+b", "-a")
 	s.watch("a", 2)

@@ -31,6 +31,7 @@ func TestPreviousValues(t *testing.T) {
 	s.expectTaken(rulePrevious, "W1 [+a@3(prev @2)] rev 3", "W2 [+a@3] rev 3")
 }
 
+// If the receiver has not taken a watcher's response yet, the watcher's next events are added to that response.
 func TestWaitingEventsAreJoined(t *testing.T) {
 	s := stored(t)
 	s.watch("a", 2)
@@ -38,6 +39,8 @@ func TestWaitingEventsAreJoined(t *testing.T) {
 	s.expectTaken(ruleJoin, "W1 [+a@2 -a@3] rev 3")
 }
 
+// W1's large event does not fit in the stream, so W1 becomes a victim and gets no more events for now. W2 must
+// still get its event from the same transaction.
 func TestAVictimDoesNotStopOthers(t *testing.T) {
 	s := stored(t)
 	s.watch("a", 2)

@@ -2,6 +2,7 @@ package watchgroups
 
 import "testing"
 
+// W2 is up to date, so it gets a notification with the store's revision, although W1 is still behind.
 func TestProgress(t *testing.T) {
 	s := stored(t, "+a", "+b")
 	s.watch("a", 2)

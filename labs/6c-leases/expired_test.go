@@ -10,6 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// The primary offers each lease for revocation as soon as it expires, the earliest first. A member that has been
+// demoted offers none. The arguments of expectOffers are the time in seconds and the expected lease IDs.
 func TestLeasesAreOfferedAtTheirExpiry(t *testing.T) {
 	play(t, func(m *member) {
 		m.promote()
@@ -29,6 +31,7 @@ func TestLeasesAreOfferedAtTheirExpiry(t *testing.T) {
 	})
 }
 
+// An expired lease that has not been revoked is offered again once three seconds have passed since the last offer.
 func TestAnOfferIsRepeated(t *testing.T) {
 	play(t, func(m *member) {
 		m.promote()

@@ -11,6 +11,7 @@ import (
 
 var expiryLabel = lang.Text{EN: "expiry", ZH: "到期時間"}
 
+// The member is promoted at second 50, so the lease expires after its whole TTL of 60 and one extra second, at 111.
 func TestANewLeaderGivesTheWholeTTL(t *testing.T) {
 	play(t, func(m *member) {
 		m.useCheckpoints()

@@ -12,6 +12,8 @@ var (
 	proposalsLabel = lang.Text{EN: "proposed checkpoints", ZH: "提議過的checkpoint個數"}
 )
 
+// A renewal makes the lease expire one TTL from now, and postpones its next checkpoint. It never makes the lease
+// expire earlier than it would have.
 func TestARenewalCountsFromNow(t *testing.T) {
 	play(t, func(m *member) {
 		m.useCheckpoints()
@@ -56,6 +58,8 @@ func TestRefusedRenewals(t *testing.T) {
 	})
 }
 
+// A renewal makes one proposal to clear a checkpoint that has been applied or merely sent. It makes none if there
+// is no checkpoint, or if checkpoints are disabled.
 func TestARenewalClearsTheCheckpoint(t *testing.T) {
 	play(t, func(m *member) {
 		m.useCheckpoints()

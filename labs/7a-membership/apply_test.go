@@ -16,6 +16,7 @@ var (
 	membersLabel = lang.Text{EN: "members", ZH: "成員列表"}
 )
 
+// Each change builds on the previous one, and must survive a restart. A change that cannot be decoded is an error.
 func TestEachChangeIsApplied(t *testing.T) {
 	c := clusterOf(t, "VL")
 	for _, step := range []struct {

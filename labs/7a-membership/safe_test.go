@@ -21,17 +21,23 @@ func checkAll(t *testing.T, rule, call, safe, unsafe string, check func(*cluster
 	}
 }
 
+// A voter may be removed if a majority of the remaining voters have started. The first list holds the safe clusters.
+// Each letter is a member: V is a voter and L is a learner, in lowercase if the member has never started.
 func TestWhenAVoterMayBeRemoved(t *testing.T) {
 	checkAll(t, ruleMajority, "CheckRemoveVotingMember(1)", "VV vV VVV vVVv VVVv VVl", "V Vv VVv vVv VVVvv VL VVvL",
 		func(c *cluster) error { return c.CheckRemoveVotingMember(1) })
 }
 
+// A voter may be added if the voters that have started will still be a majority, or if the only voter has
+// started. The first list holds the safe clusters, and the second the unsafe ones, in the notation of clusterOf.
 func TestWhenAVoterMayBeAdded(t *testing.T) {
 	checkAll(t, ruleGrow, "CheckAddVotingMember()", "VV VVV VVVv VVl V VL Vl", "v Vv VVv VVVvv VVvL vL",
 		(*cluster).CheckAddVotingMember)
 }
 
+// Only a learner that has started may be promoted, and only if a majority of the voters will then have started.
 func TestWhenALearnerMayBePromoted(t *testing.T) {
+	// Members 1 to 3 are voters, 4 is a learner that has never started, 5 was removed, and 6 is unknown.
 	c := clusterOf(t, "Vvvlx")
 	for i, want := range []error{
 		membership.ErrMemberNotLearner, membership.ErrMemberNotLearner, membership.ErrMemberNotLearner,

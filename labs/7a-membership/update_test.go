@@ -6,6 +6,7 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
+// UpdateConfChange puts the sorted URLs in the change. It modifies neither the caller's slice nor the members.
 func TestAnUpdateIsOnlyAProposal(t *testing.T) {
 	c := clusterOf(t, "VV")
 	urls := []string{"u9", "u8"}
@@ -16,6 +17,7 @@ func TestAnUpdateIsOnlyAProposal(t *testing.T) {
 	expect(c, ruleUpdate, membersLabel, "1[u1], 2[u2]", show(c.Members()...))
 }
 
+// Member 1 is a voter, member 2 is a learner, and member 3 does not exist.
 func TestAnUpdateKeepsTheRole(t *testing.T) {
 	c := clusterOf(t, "VL")
 	expect(c, ruleRole, "IsLearner", false, c.proposeURLs(1, "u9").IsLearner)

@@ -24,6 +24,7 @@ func damaged(ch change) change {
 	return ch
 }
 
+// Members 1 and 2 are voters, member 3 is a learner, member 4 was removed, and ID 5 is unknown.
 func TestWhichIDsAreValid(t *testing.T) {
 	c := clusterOf(t, "Vvlx")
 	c.expectValidation(ruleRemoved, membership.ErrIDRemoved,

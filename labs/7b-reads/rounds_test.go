@@ -27,6 +27,8 @@ func TestAReadWaitsForItsIndex(t *testing.T) {
 	})
 }
 
+// Read a starts the first round. The other reads arrive after that round's request was sent, so they must not use
+// its response. They share a single second request instead.
 func TestLaterReadsShareTheNextRound(t *testing.T) {
 	follow(t, func(f *follower) {
 		a, b, c := f.read(), f.read(), f.read()

@@ -9,6 +9,8 @@ import (
 	"insideetcd/labs/internal/explain"
 )
 
+// A transaction is serializable if it contains at least one read and nothing but serializable reads, counting
+// both branches and all nested transactions.
 func TestWhichTransactionsAreSerializable(t *testing.T) {
 	type ops = []*pb.RequestOp
 	nest := func(inner ...*pb.RequestOp) *pb.RequestOp {

@@ -67,6 +67,7 @@ func (failingRead) Range(interval.Interval, mvcc.RangeOptions) (mvcc.RangeResult
 	return mvcc.RangeResult{}, errors.New("the read has failed")
 }
 
+// The key c is put twice, so it is the only key whose version is not 1.
 func TestACompareChecksEveryKeyInItsInterval(t *testing.T) {
 	m := newMember(t, "a", "b", "c", "c", "d")
 	label := lang.Text{EN: "versions in [a, c) = 1", ZH: "比較「區間[a, c)中所有鍵的version都是1」成立"}

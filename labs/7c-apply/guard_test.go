@@ -76,6 +76,7 @@ func (m *member) expectGuard(rule string, r request, d database, want outcome) {
 	explain.Expect(s, rule, lang.Text{EN: "calls to raise", ZH: "呼叫raise的次數"}, want.raised, raised)
 }
 
+// If there is no alarm and the database has space, the guard executes the entry and returns its result or its error.
 func TestAnEntryPassesTheGuard(t *testing.T) {
 	m := newMember(t)
 	m.expectGuard(rulePass, aPut, database{}, outcome{executed: true})
@@ -83,6 +84,8 @@ func TestAnEntryPassesTheGuard(t *testing.T) {
 		outcome{executed: true, err: apply.ErrKeyNotFound})
 }
 
+// NOSPACE refuses only requests that need space, such as a put. CORRUPT also refuses a delete, but still allows
+// requests about alarms.
 func TestWhatAlarmsRefuse(t *testing.T) {
 	m := newMember(t)
 	m.setAlarm(pb.AlarmType_NOSPACE, true)

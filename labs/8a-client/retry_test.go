@@ -14,6 +14,7 @@ import (
 
 var callsLabel = lang.Text{EN: "calls and final result", ZH: "發出的請求和最終結果"}
 
+// A read that fails with Unavailable is retried after a pause of about 25 ms. The other two codes are not retried.
 func TestAReadIsRetried(t *testing.T) {
 	serve(t, clientv3.Config{}, func(s *server) {
 		start := time.Now()
@@ -88,6 +89,8 @@ func TestRetriesAreLimited(t *testing.T) {
 	})
 }
 
+// If the server rejects the token, the client authenticates and repeats the call, even if it is a write. The
+// errors passed to call apply to all requests in order, including Authenticate, and nil means success.
 func TestATokenIsRenewed(t *testing.T) {
 	serve(t, clientv3.Config{Username: "ada", Password: "secret"}, func(s *server) {
 		old := rpctypes.ErrGRPCInvalidAuthToken
@@ -97,6 +100,7 @@ func TestATokenIsRenewed(t *testing.T) {
 		explain.Expect(s, ruleToken, callsLabel, "[Put Authenticate] error", s.call("Put", old, old))
 	})
 
+	// An attempt whose token is rejected counts toward MaxUnaryRetries.
 	serve(t, clientv3.Config{Username: "ada", Password: "secret", MaxUnaryRetries: 3}, func(s *server) {
 		s.Tell(lang.Text{EN: "MaxUnaryRetries is 3", ZH: "MaxUnaryRetries是3"})
 		failures := append([]error{rpctypes.ErrGRPCInvalidAuthToken, nil}, failing(codes.Unavailable, 5)...)

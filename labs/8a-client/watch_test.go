@@ -32,6 +32,8 @@ func TestStreamProgressDoesNotAdvanceAWatch(t *testing.T) {
 	})
 }
 
+// The arguments of send are the header's revision, followed by the revision of each event. The client must report
+// both events of revision 5, but drop the events of any revision that it has already reported.
 func TestEventsAreReportedOnce(t *testing.T) {
 	serve(t, clientv3.Config{}, func(s *server) {
 		w := s.watch(3)
@@ -49,6 +51,8 @@ func TestEventsAreReportedOnce(t *testing.T) {
 	})
 }
 
+// The last event has revision 7, so the watch resumes at 8, although the header says 20. An old event that is
+// sent again does not move that position back.
 func TestAWatchResumesAfterItsLastEvent(t *testing.T) {
 	serve(t, clientv3.Config{}, func(s *server) {
 		s.watch(3)
@@ -60,6 +64,8 @@ func TestAWatchResumesAfterItsLastEvent(t *testing.T) {
 	})
 }
 
+// Fragments are reported together once the last part has arrived. If the stream breaks before then, the client
+// discards them and resumes where it was.
 func TestFragmentsAreJoined(t *testing.T) {
 	serve(t, clientv3.Config{}, func(s *server) {
 		w := s.watch(3)

@@ -29,6 +29,7 @@ func TestAFormerOwnerCannotWrite(t *testing.T) {
 	})
 }
 
+// A user that has never held the lock cannot write, whether or not a key with its name exists.
 func TestNoWriteWithoutAToken(t *testing.T) {
 	serve(t, func(s *server, a, _, _ *user) {
 		s.Tell(lang.Text{EN: "a has never called Lock", ZH: "a從未呼叫過Lock"})
@@ -38,6 +39,7 @@ func TestNoWriteWithoutAToken(t *testing.T) {
 	})
 }
 
+// Unlock deletes only the owner's key. A second Unlock fails without sending a request.
 func TestUnlockDeletesTheKey(t *testing.T) {
 	serve(t, func(s *server, a, _, _ *user) {
 		a.lock()
@@ -68,6 +70,8 @@ func TestUnlockOfALostLock(t *testing.T) {
 	})
 }
 
+// If the server refuses Unlock, the user keeps its fencing token, which is 2, and can try again. Unlock succeeds
+// despite a lost response or a canceled context.
 func TestUnlockDespiteFailures(t *testing.T) {
 	serve(t, func(s *server, a, b, _ *user) {
 		a.lock()

@@ -14,6 +14,8 @@ var (
 	queueLabel    = lang.Text{EN: "queue", ZH: "佇列"}
 )
 
+// TryLock needs one request, whether it succeeds or not, and leaves no key behind if the lock is taken. The
+// owner's fencing token is the create revision of its key, here 3, and the key is deleted with the owner's lease.
 func TestTryLockTakesOnlyAFreeLock(t *testing.T) {
 	serve(t, func(s *server, a, b, _ *user) {
 		s.put("other/c")
@@ -52,6 +54,8 @@ func TestTryLockFindsItsOwnKey(t *testing.T) {
 	})
 }
 
+// If the response is lost, TryLock removes the key that it may have created. If the context is already canceled,
+// it sends no request, and if the context is canceled while it waits for a response, it returns.
 func TestAFailedTryLockLeavesNoKey(t *testing.T) {
 	serve(t, func(s *server, a, b, _ *user) {
 		s.inject(lang.Text{EN: "the next response is lost", ZH: "下一個請求會執行，但回應會丟失"}, responseLost)

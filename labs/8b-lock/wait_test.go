@@ -17,6 +17,8 @@ func lockInTurn(users ...*user) {
 	}
 }
 
+// The keys of b, c and a are created at the revisions 2, 3 and 4, which become their fencing tokens. When the
+// owner's lease expires, only the next waiter wakes up, and it needs a single request.
 func TestWaitersGetTheLockInOrder(t *testing.T) {
 	serve(t, func(s *server, a, b, c *user) {
 		lockInTurn(b, c, a)

@@ -17,6 +17,8 @@ func valueLabel(o office.Order) string {
 	return explain.Sprintf(lang.Text{EN: "value of %s", ZH: "%s的值"}, o.Key())
 }
 
+// Seat returns 0 for the unknown order ann/1, although its key is a prefix of the key of ann/12. Neither a lost
+// response nor a member that is behind may make an order that was sold look unknown.
 func TestAnOrderIsLookedUp(t *testing.T) {
 	h := open(t)
 	_, err := h.members[0].client.Put(t.Context(), order("ann", 12).Key(), "37")

@@ -112,6 +112,8 @@ func TestRed(t *testing.T)       { t.Error("R1") }
 	return root
 }
 
+// A bug counts as caught only if its test passes without the bug, fails with it, and names the bug's rule. The
+// rule may appear in the test's name, in its failure message, or in a panic. The tests are defined in small.
 func TestWhatCountsAsCaught(t *testing.T) {
 	testenv.Long(t)
 	checker := NewChecker(small(t))
@@ -163,6 +165,8 @@ func TestOnlyAFailureIsJudged(t *testing.T) {
 	require.Equal(t, TimedOut, judge(b, timedOut))
 }
 
+// Two runs that fail in the same way must have the same signature. The number of seeds tried is part of the
+// signature, and is 1 if the output does not mention it.
 func TestSignatureIgnoresTime(t *testing.T) {
 	run := "=== RUN   TestX\n    x_test.go:7: R1\nseeds tried: 12\n--- FAIL: TestX (0.12s)\n"
 	require.Equal(t, 12, seedsOf(run))

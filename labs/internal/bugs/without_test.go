@@ -25,6 +25,8 @@ func main() {
 }
 `
 
+// Each case plants a bug in the program counting. The expected effect consists of how the program ended, and a
+// diff of the first paragraph of its output that has changed.
 func TestWithoutShowsTheEffectOfABug(t *testing.T) {
 	testenv.Long(t)
 	root := small(t)
@@ -52,6 +54,8 @@ func TestWithoutShowsTheEffectOfABug(t *testing.T) {
 	}
 }
 
+// The map's keys are outputs to compare with before, and its values are the expected diffs. A diff covers only
+// the first paragraph that differs, and leaves out the stack trace of a panic.
 func TestTheFirstChangeIsShown(t *testing.T) {
 	before := "# A leader\n# is elected.\ncampaign 1\n----\nS1 asks\nS1 leads\n\nthe end\n"
 	for after, want := range map[string][]string{

@@ -20,6 +20,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// A submission belongs to the student after whom it is named, or else to the student in its .lab.json. Students
+// without a submission and files that cannot be graded get a row with a note. Only hidden files are skipped.
 func TestEveryStudentAndEveryFileHasARow(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, os.CopyFS(dir, fstest.MapFS{
@@ -54,6 +56,8 @@ func TestASubmissionCannotSendEscapeSequences(t *testing.T) {
 	require.NotContains(t, written.String(), "\x1b")
 }
 
+// A submission is flagged if it shares much code with the reference solution or with another student. Its points
+// are then marked with "?" until the teacher decides, unless it has no points anyway.
 func TestAFlaggedSubmissionIsHeld(t *testing.T) {
 	full := report.Report{Items: []report.Item{{Points: 100}}}
 	flagged := similar.Share{Percent: notablePercent}
@@ -77,6 +81,8 @@ func (s *failsOnce) Grade(_ context.Context, _ fs.FS, student string) (r report.
 	return report.Report{Items: []report.Item{{Points: 40}}}, err
 }
 
+// The class is graded twice. The first time, ann's grading cannot finish, so her points are shown as "?", while
+// bob gets his. That failure must not be saved in the journal, so the second time ann gets her points too.
 func TestAnUnfinishedSubmissionHoldsOnlyItsRowAndIsGradedAgain(t *testing.T) {
 	for name, err := range map[string]error{
 		"too slow":        texts.Errorf(texts.StageTooSlow, "a while"),
@@ -108,6 +114,8 @@ bob,20,20,0,0,0,,,
 `, written.String())
 }
 
+// Bob has three submissions, and gets feedback on the one with 85 points. Ann's grading has not finished, so her
+// feedback from an earlier run is removed.
 func TestEachStudentGetsFeedbackOnTheBestSubmission(t *testing.T) {
 	bob := func(points int) *Row {
 		item := report.Item{Points: points, Max: 100, Status: "failed", Output: "a write was lost"}

@@ -265,6 +265,8 @@ func TestTheCommandsRecognizeTheOwnTrack(t *testing.T) {
 	require.Contains(t, l.runs("reveal"), "only for the labs")
 }
 
+// If a workspace from an earlier commit no longer compiles or lacks a file, the commands suggest switching the
+// clone back to that commit. They do not if the recorded commit is the current one, or is not a valid hash.
 func TestAWorkspaceFromAnEarlierCommitGetsAdvice(t *testing.T) {
 	testenv.Long(t)
 	l := newLearner(t)

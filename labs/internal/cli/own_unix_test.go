@@ -30,6 +30,7 @@ func main() {
 }
 `
 
+// When its parent exits, a process gets a new parent ID. The fake ID here first changes after one minute.
 func TestLabsStopsWhenItsParentExits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		began := time.Now()

@@ -14,6 +14,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// A scene is the program that `labs run` runs on a student's code. Every lab except 9A has one. In both languages,
+// ANSWERS must have two lists for each lab, numbered like the questions under the same headings in its README.
 func TestEveryLabHasASceneAndAnswers(t *testing.T) {
 	clone := newLearner(t).clone
 	labs, err := lab.Load(clone)
@@ -49,6 +51,8 @@ func TestTheTimetableHasTheSameWeightsInBothLanguages(t *testing.T) {
 	require.Equal(t, english, chinese)
 }
 
+// By default, the weights come from TEACHERS.md, where own.3 counts 12% and the exam 15%, so ann's grade is 19.5.
+// The flag -timetable replaces those weights.
 func TestTheGradebookTakesItsWeightsFromATimetable(t *testing.T) {
 	dir, points := t.TempDir(), t.TempDir()
 	write(t, dir, "class.csv", []byte("id,name\nann,Ann Lee\n"))
@@ -67,6 +71,7 @@ func TestTheGradebookTakesItsWeightsFromATimetable(t *testing.T) {
 	require.Contains(t, teacher.runs("gradebook -timetable missing.md"+args), "or leave out the flag")
 }
 
+// The flag -assignment is no longer supported, so the command tells the student to use -student instead.
 func TestAnOldAssignmentFileIsExplained(t *testing.T) {
 	require.Contains(t, newLearner(t).runs("start 2A "+t.TempDir()+" -assignment ann.json"), "-student ID")
 }

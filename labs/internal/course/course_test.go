@@ -32,6 +32,7 @@ func TestEachStudentGetsDifferentHiddenSeeds(t *testing.T) {
 	}
 }
 
+// Each student gets two of the three mutants. Across 40 students, every ordered pair must occur.
 func TestTheKeyDrawsEveryMutant(t *testing.T) {
 	l := lab.Lab{Mutants: lab.Mutants{Bugs: []string{"a", "b", "c"}, Drawn: 2}}
 	mutants := map[string]bool{}
@@ -55,6 +56,8 @@ func TestAKeyIsNeverReplaced(t *testing.T) {
 	require.ErrorContains(t, err, "fewer than 16")
 }
 
+// The map's keys are class lists as various spreadsheets export them. Each value is either the IDs that ReadClass
+// must find, or a part of its error.
 func TestReadClass(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "class.csv")
 	for list, want := range map[string]string{

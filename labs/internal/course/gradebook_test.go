@@ -13,6 +13,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// The gradebook combines one file of points per assignment, in various formats, into weighted grades. It uses a
+// student's best row, and reports repeated rows, unknown students and missing files in its notes.
 func TestAGradebook(t *testing.T) {
 	dir := t.TempDir()
 	put := func(name, text string) {
@@ -39,6 +41,7 @@ func TestAGradebook(t *testing.T) {
 		require.Contains(t, notes[i], want)
 	}
 
+	// Points that are missing or not between 0 and 100 are an error, as are weights that do not add up to 100.
 	for _, wrong := range []string{"b01,A", "b01,850", "b01"} {
 		put("exam.csv", wrong)
 		_, _, err = Gradebook(filepath.Join(dir, "class"), dir, weights, lang.English)
@@ -66,6 +69,8 @@ func gradeOfOneLab(t *testing.T, graded, decisions string) (grade string, notes 
 
 const decisionHeadings = "id,assignment,points,penalty\n"
 
+// In each case, graded is the grader's output, in which "?" marks points that are held for the teacher to review.
+// The teacher's decision has the columns of decisionHeadings, and its penalty is a percentage.
 func TestDecisionsChangeThePointsFromGrading(t *testing.T) {
 	for _, c := range []struct{ name, graded, decision, want string }{
 		{"held points wait for a decision", "b01,100?", "", "held"},

@@ -123,6 +123,8 @@ func TestAMissingFunctionIsAnError(t *testing.T) {
 	require.Error(t, err)
 }
 
+// Graft replaces a function and its comment with those of another solution, and adds that solution's helpers. It
+// fails if the other solution lacks the function.
 func TestGraft(t *testing.T) {
 	got, err := Graft([]byte(reference), []byte(`//go:build ignore
 

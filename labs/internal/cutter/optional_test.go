@@ -6,6 +6,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// Optional rewrites a function so that the variable labOmitted can switch off one statement, or one operand of &&
+// or ||. Each part is named by its function, line, column and text. The declaration and the panic must stay.
 func TestEachPartOfAFunctionBecomesOptional(t *testing.T) {
 	rewritten, parts, err := Optional([]byte(`package p
 func f(a, b bool) int {

@@ -22,6 +22,8 @@ func (p *probe) Fatalf(format string, args ...any) {
 	p.said = "=== RUN   TestX\n    x_test.go:1: " + message + "\n--- FAIL: TestX (0.00s)\n"
 }
 
+// Equal reports nothing for equal values. For different values, it prints a Case, which Find must be able to
+// parse back out of the test's output.
 func TestFindReturnsTheFailure(t *testing.T) {
 	const rule = "one vote a term: (Raft Figure 2)"
 	p := &probe{}

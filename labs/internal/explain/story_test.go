@@ -40,6 +40,7 @@ func TestAFailureShowsTheStorySoFar(t *testing.T) {
 	other.Tell("the sun shines")
 	s.Tell("it snows")
 	require.Equal(t, "seed 7\nit rains\nthe sun shines", other.Text(), "a branch has its own lines")
+	// A long story is shortened to its first line, a note about the omitted lines, and its last 29 lines.
 	for i := range 40 {
 		s.Tell("day %d", i)
 	}
@@ -57,6 +58,8 @@ func TestSprintfAcceptsATextOrAString(t *testing.T) {
 	}
 }
 
+// Run turns a panic about an invariant into a test failure with an explanation, and passes any other panic on. A
+// failure of a fakeTest is itself a panic, whose value is the message.
 func TestABrokenInvariantIsExplained(t *testing.T) {
 	s := subject{Begin(&fakeTest{})}
 	rule := func(panicked string) string { return "the rule of " + panicked }

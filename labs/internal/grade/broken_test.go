@@ -119,6 +119,8 @@ func Do(test string) any {
 	return 7
 }`
 
+// Each way in which badCode misbehaves fails one test, with advice for the student, and TestWorks still earns its
+// point. The code must also be unable to delete the teacher's files, or to leak a hidden seed into the report.
 func TestBadCodeCostsOnlyItsOwnTest(t *testing.T) {
 	t.Parallel()
 	cases := []struct{ test, status, says string }{
@@ -157,6 +159,8 @@ func TestAnEndlessLoopIsStopped(t *testing.T) {
 	require.Regexp(t, "(?s)an endless loop.*check -run TestDo", item.Output)
 }
 
+// A student's test earns the point for a mutant only by failing an assertion. It does so for the mutant that
+// returns 8, but merely hangs on the mutant that blocks forever.
 func TestATestThatDeadlocksDoesNotKillAMutant(t *testing.T) {
 	t.Parallel()
 	const ownTest = `package lab; import ("testing"; "small/code")

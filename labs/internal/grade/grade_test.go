@@ -143,6 +143,7 @@ func TestEachStudentGetsADifferentTrace(t *testing.T) {
 	require.Equal(t, OpenSeed("2A", "s1"), OpenSeed("2A", "S1"))
 }
 
+// The file has a byte order mark, an answer with spaces around it, and an answer that is a number instead of a string.
 func TestReadAnswersToleratesCommonVariations(t *testing.T) {
 	submitted := fstest.MapFS{"a": {Data: []byte("\ufeff" + `{"answers": [" yes ", 30000000, ""]}`)}}
 	answers, err := readAnswers(submitted, "a")

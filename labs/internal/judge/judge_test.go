@@ -181,6 +181,7 @@ func try(t *testing.T, check, name string) track.Verdict {
 	return v
 }
 
+// For each faulty node in misbehaviors, the judge must name the broken rule, describe the fault, and give a hint.
 func TestANodeIsToldWhatItDid(t *testing.T) {
 	for name, m := range misbehaviors {
 		t.Run(name, func(t *testing.T) {

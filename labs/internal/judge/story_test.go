@@ -8,6 +8,8 @@ import (
 	"insideetcd/final/node"
 )
 
+// The excerpt of a failure leaves out the steps that are marked Routine. The last step here responds to request
+// 2, so the arrival of that request must be shown, while request 1 is left out.
 func TestTheExcerptIncludesTheRequestThatGotAWrongResponse(t *testing.T) {
 	r := &run{failure: &failure{rule: protocol}, story: []turn{
 		{event: node.Event{Request: &node.Request{ID: 1, Op: "range"}}},

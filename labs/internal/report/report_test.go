@@ -57,6 +57,8 @@ func TestCSV(t *testing.T) {
 	require.Equal(t, []string{"2A", "s1", "", "sum", "15", "35", "", "1.500"}, rows[4])
 }
 
+// The text format aligns its columns, also in Chinese, and drops control characters from a test's output. An
+// unknown format is an error that lists the known ones.
 func TestText(t *testing.T) {
 	require.Equal(t, "Lab 2A, Leader election\n\n"+
 		"10 / 10  passed  2A.1    TestTimer\n"+
@@ -79,6 +81,8 @@ func TestEveryFailedCheckOfAStageIsExplained(t *testing.T) {
 	require.Contains(t, text.String(), "a write was lost\na term has two leaders\n")
 }
 
+// A spreadsheet runs a cell that starts with a character such as =, @ or - as a formula, and may also start a new
+// cell after a semicolon. An apostrophe in front prevents that.
 func TestNoCellIsAFormula(t *testing.T) {
 	for student, cell := range map[string]string{"=3+3": "'=3+3", " @A1": "' @A1", "a;-1": "a;'-1", "b-01": "b-01"} {
 		var out bytes.Buffer

@@ -50,6 +50,8 @@ func tree(t *testing.T) *overlay.Overlay {
 	return overlay.New(root)
 }
 
+// The map gives the expected status of each test in tricks. A test that exits early, is skipped, does not exist
+// or prints a fake PASS line must not count as passed.
 func TestOnlyAPassIsAPass(t *testing.T) {
 	testenv.Long(t)
 	t.Setenv("INSIDEETCD_ALL", "")
@@ -85,8 +87,10 @@ func TestAResultIncludesTheTaskAndTheOutput(t *testing.T) {
 	result, err = binary.Run(t.Context(), "TestWrong", Limits{})
 	require.NoError(t, err)
 	require.Contains(t, result.Output, "rule 7 broken")
+	// Package testing puts this byte before its own lines, and the runner must remove it.
 	require.NotContains(t, result.Output, "\x16")
 
+	// A canceled run has no result, and returns an error instead.
 	canceled, cancel := context.WithCancel(t.Context())
 	cancel()
 	_, err = binary.Run(canceled, "TestGood", Limits{})
@@ -104,6 +108,7 @@ func TestABuildErrorIncludesTheCompilerOutput(t *testing.T) {
 	require.NoFileExists(t, filepath.Join(o.Root, "more_test.go"), "an overlay does not change the tree")
 }
 
+// Repeat runs the tests several times in one process, so it catches a test that fails only on its third run.
 func TestRepeat(t *testing.T) {
 	testenv.Long(t)
 	o := tree(t)

@@ -6,6 +6,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// By default, Each(6, 2, ...) plays the seeds 1 to 6. If the flag -lab.seed is set, as it is for grading, Each
+// plays two seeds starting at the flag's value, and the trace changes too.
 func TestStudentsShareSeedsButGradingUsesOthers(t *testing.T) {
 	played := func() (all []uint64) {
 		Each(6, 2, func(seed uint64, tried int) {

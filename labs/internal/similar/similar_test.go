@@ -7,6 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// Each case is compared with a reference solution. The expected Share is the percentage of shared code and the lines
+// that contain it. Disguising a copy does not hide it, and code that every student would have does not count.
 func TestWhatCountsAsShared(t *testing.T) {
 	var (
 		given   = "func (s *Server) tick() { s.elapsed++; if s.elapsed > s.timeout { s.campaign() } }\n"
@@ -43,6 +45,8 @@ func TestWhatCountsAsShared(t *testing.T) {
 	require.Less(t, finished.In(barelyStarted).Percent, 20, "repeating one shared idiom does not make a copy")
 }
 
+// The scanner drops comments, and turns each variable name and string into the token "x". A "/*" inside a string
+// does not start a comment.
 func TestCommentsInOtherLanguagesAreIgnored(t *testing.T) {
 	tokens, _ := scanOther([]byte("a /* one */ + // two\n'/*' # three\n.b"))
 	require.Equal(t, []string{"x", "+", "x", ".b"}, tokens)

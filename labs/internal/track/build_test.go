@@ -42,6 +42,8 @@ func TestAGoModuleMustHaveTheNameUnderWhichItIsGraded(t *testing.T) {
 	require.ErrorContains(t, err, "must be named myetcd")
 }
 
+// The build script adds one byte to the file builds, and then runs a.h, whose content decides whether the build
+// succeeds. A successful build is reused until a source changes, but a failed build is always repeated.
 func TestOnlyAChangeCausesANewBuild(t *testing.T) {
 	if _, err := exec.LookPath("sh"); err != nil {
 		t.Skip(err)

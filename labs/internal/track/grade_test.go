@@ -30,6 +30,8 @@ func (j scriptedJudge) Try(ctx context.Context, t Trial) (Verdict, error) {
 	return Verdict{Failure: j[t.Check]}, ctx.Err()
 }
 
+// A failed check costs its own points, except that a failure of the central check costs all points and skips the
+// remaining checks.
 func TestWhatAFailureCosts(t *testing.T) {
 	grade := func(j scriptedJudge) (r report.Report) {
 		g := Grader{Judge: j}

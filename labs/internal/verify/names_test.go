@@ -9,6 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// The map's keys are Chinese versions of one English list item, and its values are the problems that must be
+// reported. The first translation is correct.
 func TestTheComparisonOfLanguagesCanFail(t *testing.T) {
 	for chinese, want := range map[string]string{
 		"- 呼叫`Tick`。":    "",
@@ -21,6 +23,8 @@ func TestTheComparisonOfLanguagesCanFail(t *testing.T) {
 	}
 }
 
+// Every identifier, file and command that a text mentions in backquotes must exist. The first text mentions only
+// ones that do, and the second mentions a missing one of each kind.
 func TestTheCheckOfNamesCanFail(t *testing.T) {
 	v, known := Verifier{Root: "../../..", Commands: []string{"check"}}, map[string]bool{"r": true, "arena": true}
 	require.Empty(t, v.unknown(known, "`r.arena`, `labs/main.go`, `go run ./labs check`"))
