@@ -14,8 +14,8 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 )
 
-// In the .proto file's numbering, range_end is field 64 and the oneof's value is field 7, so the value
-// must be written first.
+// The value is a member of a oneof and has field number 7, so it must be written before range_end, which has
+// field number 64.
 func TestCompareIsWrittenInFieldNumberOrder(t *testing.T) {
 	c := &etcdserverpb.Compare{
 		Result:      etcdserverpb.Compare_GREATER,

@@ -19,12 +19,15 @@ func runDoctor(args ...string) (status int, output string) {
 	return status, out.String()
 }
 
+// The doctor warns about the misspelled variable and suggests the right name, but does not mention the valid
+// variables or print any value. It must also leave no files in the directory whose disk it measures.
 func TestAMisspelledVariableIsOnlyAWarning(t *testing.T) {
 	t.Setenv("ETCD_DATA_DRI", "secret")
 	t.Setenv("ETCD_NAME", "secret")
 	t.Setenv("ETCDCTL_API", "3")
 	dir := t.TempDir()
 
+	// The long election timeout keeps a slow disk from failing the check of the timeouts.
 	status, output := runDoctor("-dir", dir, "-election", "50s")
 
 	require.Equal(t, 0, status, output)
@@ -54,6 +57,8 @@ func TestDoctorRefusesAWrongCommandLine(t *testing.T) {
 	}
 }
 
+// Each case gives the heartbeat interval, the election timeout and the 99th percentile of the fsync time,
+// followed by the expected verdicts on the disk and on the timeouts.
 func TestDoctorJudgesDiskLatencyAndTimeouts(t *testing.T) {
 	const ms = time.Millisecond
 	for _, c := range []struct {

@@ -25,6 +25,9 @@ func boardsOf(t *testing.T, play func(lang.Story) error) map[string]board.Board 
 	return boards
 }
 
+// Two instances register with leases of 10 seconds, and only web/a renews its lease, at second 6. The frame
+// "discovery 1" shows the time that each lease has left at that moment, and "discovery 3" shows that web/b
+// has expired.
 func TestThePictureShowsALeaseRunningOut(t *testing.T) {
 	boards := boardsOf(t, uses)
 
@@ -35,6 +38,8 @@ func TestThePictureShowsALeaseRunningOut(t *testing.T) {
 	require.Contains(t, boards["discovery 3"].Stores[0].Changes, board.Change{Key: "web/b", Revision: 4, Deleted: true})
 }
 
+// The scene writes /job once and then /other 1000 times, to both v2 (stores[0]) and v3 (stores[1]). Since v2
+// keeps only 1000 events, its history now begins with /other at index 2, whereas v3 still has /job.
 func TestThePictureShowsThatOnlyV2ForgetsAChange(t *testing.T) {
 	stores := boardsOf(t, compareV2WithV3)["window 2"].Stores
 

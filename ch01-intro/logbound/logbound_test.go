@@ -37,8 +37,9 @@ func TestALongValueIsTruncated(t *testing.T) {
 	require.Contains(t, out.String(), `"msg":"x","n":7,"urls":["http://a:1"]}`, "a short value is not changed")
 }
 
-// The test simulates a queue that is full for a minute, with 1,000 failures each second. The incident
-// must be reported only when it begins and when it ends.
+// The test simulates a queue that is full for a minute, with 1,000 failures each second. The incident must be
+// reported exactly twice: by Occurred at the first failure, and by Ended after quietTime has passed without a
+// failure.
 func TestAnIncidentIsLoggedAtItsStartAndEnd(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var s Incident

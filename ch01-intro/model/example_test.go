@@ -222,8 +222,8 @@ func ExampleStore_DeleteRange() {
 	// at 5  delete ..c                         refused: etcdserver: key is not provided
 }
 
-// After a compaction, reads and watches at earlier revisions are refused. The compact revision and all
-// later ones can still be read.
+// After a compaction, reads and watches at earlier revisions are refused. The compact revision and all later
+// ones can still be read, but an event at the compact revision no longer includes the previous value.
 func ExampleStore_Compact() {
 	s := begin()
 	s.put("a", "1")

@@ -96,6 +96,7 @@ func ExampleStore_Txn_compares() {
 		TargetUnion: &pb.Compare_Value{Value: []byte("x")},
 	})
 	s.put("b", "m")
+	// A compare over a range of keys is true only if it is true for every key in the range.
 	try("all: value = m", &pb.Compare{
 		Key:         a,
 		RangeEnd:    []byte{0},
@@ -108,6 +109,7 @@ func ExampleStore_Txn_compares() {
 		Target:      pb.Compare_VERSION,
 		TargetUnion: &pb.Compare_Version{Version: 2},
 	})
+	// A compare with an unknown operator counts as true.
 	try("in no known way", &pb.Compare{Key: a, Result: 9})
 	// Output:
 	// at 1  grant lease 7 for 60 s             lease 7 for 60 s
@@ -200,8 +202,8 @@ func ExampleStore_Txn_writtenOnce() {
 	// 3.0  delete a
 }
 
-// An invalid request is refused without reading the store. The operations of an inner transaction
-// count towards the limit.
+// An invalid request is refused without reading the store. A transaction may have at most 128 operations, and
+// the operations of an inner transaction count toward that limit.
 func ExampleStore_Txn_refused() {
 	s := begin()
 	many := func(n int) (list []*pb.RequestOp) { return slices.Repeat(ops(opGet(one("a"))), n) }

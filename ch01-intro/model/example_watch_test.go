@@ -155,7 +155,8 @@ func ExampleStore_Advance() {
 	// 5.0  delete a
 }
 
-// A lease has a unique ID, and a TTL within bounds.
+// A lease needs an unused ID, and the store chooses one if the request gives 0. A TTL below the minimum of 2
+// seconds is raised to that minimum, whereas a TTL above the maximum is refused.
 func ExampleStore_LeaseGrant() {
 	s := begin()
 	s.grant(0, 60)

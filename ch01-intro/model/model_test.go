@@ -156,13 +156,15 @@ func TestVersionIsOneAgainAfterADelete(t *testing.T) {
 		got, err := s.Range(one("a"))
 		require.NoError(t, err)
 		kv := got.Kvs[0]
+		// The first two puts and the delete took revisions 2 to 4, so the last put has revision 5.
 		require.Equal(t, []int64{5, 5, 1}, []int64{kv.CreateRevision, kv.ModRevision, kv.Version},
 			"a put after a delete begins a new generation: created now, version 1 (book §1.2); deleted by %T", end)
 	}
 }
 
-// This test checks rule 1 of Txn in the case that is easiest to get wrong, where a nested transaction
-// compares a key that the outer transaction has just written.
+// All compares see the state from before the transaction (rule 1 of Txn). This test checks the case that is
+// easiest to get wrong, where a nested transaction compares a key that the outer transaction has just
+// written.
 func TestComparesSeeTheStateBeforeTheTransaction(t *testing.T) {
 	s := model.New()
 	got, err := s.Txn(&pb.TxnRequest{Success: ops(

@@ -19,6 +19,7 @@ func TestARestoredStoreRespondsLikeTheOriginal(t *testing.T) {
 	whole, restored, random := model.New(), model.New(), rand.New(rand.NewPCG(1, 0))
 	for i := range 2000 {
 		request := draw.Request(random, whole, draw.Options{})
+		// Restore does not bring back leases, so the test grants none.
 		if _, isGrant := request.(*pb.LeaseGrantRequest); isGrant {
 			continue
 		}
@@ -28,5 +29,6 @@ func TestARestoredStoreRespondsLikeTheOriginal(t *testing.T) {
 		require.True(t, compare.Same(want, got), "request %d: %v", i, request)
 		restored = model.Restore(restored.Remembered(), restored.Compacted())
 	}
+	// Compactions must have removed most of the history, or the test would prove little.
 	require.Less(t, len(restored.Remembered()), int(whole.Rev()/4))
 }

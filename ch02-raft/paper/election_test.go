@@ -19,6 +19,7 @@ func TestOneLeaderIsElected(t *testing.T) {
 }
 
 func TestMajorityOfEverySize(t *testing.T) {
+	// The index is the number of servers, and the value is the size of their majority.
 	for n, want := range []int{1: 1, 2: 2, 3: 2, 4: 3, 5: 3, 6: 4, 7: 4} {
 		if n > 0 {
 			require.Equal(t, want, newCluster(t, n).servers[1].majority(),
@@ -33,6 +34,7 @@ func TestHalfOfFourIsNotAMajority(t *testing.T) {
 	c.Campaign(1)
 	require.Equal(t, Candidate, c.servers[1].role,
 		"2 of 4 votes are not enough: the other half could elect a second leader (majority, §5.2)")
+	// Once all four servers are connected again, they must elect a leader.
 	c.Heal()
 	c.Tick(60)
 	c.OneLeader()
@@ -210,6 +212,8 @@ func TestWhatResetsTheElectionTimer(t *testing.T) {
 	}
 }
 
+// Both servers campaign before either hears from the other, so neither gets the other's vote. One of them
+// must time out again and win a new election, which is the rule Candidates 4.
 func TestASplitVoteIsResolvedByNewTimeouts(t *testing.T) {
 	c := newCluster(t, 2)
 	c.hold = func(Message) bool { return true }
@@ -227,6 +231,8 @@ func TestASplitVoteIsResolvedByNewTimeouts(t *testing.T) {
 	require.Contains(t, c.rules, RuleCandidates4)
 }
 
+// Server 1 campaigns in term 1, but its requests for votes are held back. Server 2 then wins the same term
+// with server 3's vote.
 func TestACandidateFollowsTheLeaderOfItsTerm(t *testing.T) {
 	c := newCluster(t, 3)
 	c.hold = func(m Message) bool { return m.From == 1 }

@@ -155,7 +155,8 @@ func randomProgram(seed uint64, n int) []byte {
 	return data
 }
 
-// TestEveryMessageHasAName also checks the text of a message in traces.
+// Traces print the kind and the text of a message, so neither may be empty. The random bodies must include
+// every kind of message.
 func TestEveryMessageHasAName(t *testing.T) {
 	p := &program{data: randomProgram(1, 4000)}
 	seen := map[Kind]bool{}

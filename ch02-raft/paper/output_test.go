@@ -6,8 +6,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// While its disk is busy, the leader continues to send entries and to commit those that its followers
-// have saved. Everything that it needs to save in the meantime is combined into one write.
+// While its disk is busy, the leader continues to send entries and to commit those that its followers have
+// saved. Everything that it needs to save in the meantime is combined into one write. The log has 21 entries:
+// the leader's empty entry, which is on disk from the start, and 20 commands.
 func TestASlowDiskBatchesWrites(t *testing.T) {
 	c := newCluster(t, 3)
 	s := c.Elect(1)

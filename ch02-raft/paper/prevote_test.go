@@ -27,6 +27,9 @@ func TestPreVoteKeepsARejoiningServerFromDisrupting(t *testing.T) {
 	}
 }
 
+// Server 2 grants a pre-vote only if it has not heard from a leader for an election timeout (10 ticks) and
+// the candidate's log is up to date. Granting one changes neither its term nor its disk. An empty
+// PreVoteReply is a refusal.
 func TestWhenAPreVoteIsGranted(t *testing.T) {
 	ask := Message{From: 3, To: 2, Term: 1, Body: &PreVote{LastLogIndex: 2, LastLogTerm: 1}}
 	c := newCluster(t, 3, withPreVote)
@@ -45,6 +48,8 @@ func TestWhenAPreVoteIsGranted(t *testing.T) {
 	require.Equal(t, state, *c.disks[2], "a pre-vote changes nothing on disk")
 }
 
+// Servers 1 and 2 have logs that end in term 5, and the log of server 3 is empty. Server 3 must learn the
+// term from their refusals of its pre-vote, and must not become the leader.
 func TestAPreCandidateThatIsBehindLearnsTheTerm(t *testing.T) {
 	c := newCluster(t, 3, withPreVote)
 	c.Logs(1, 1, 5)
@@ -55,6 +60,8 @@ func TestAPreCandidateThatIsBehindLearnsTheTerm(t *testing.T) {
 	require.NotEqual(t, uint64(3), c.OneLeader())
 }
 
+// With each combination of options, the cluster must elect a leader and replace it after a crash. The old
+// leader must then catch up when it restarts.
 func TestPreVoteElectsWithEveryFlag(t *testing.T) {
 	for _, change := range [][]func(*Config){
 		{withPreVote}, {withCheckQuorum}, {withPreVote, withCheckQuorum}, {withPreVote, withLease},
@@ -91,6 +98,8 @@ func TestAServerWithAHigherTermRejoins(t *testing.T) {
 		"the leader learns the term from the refusal, and after a new election all servers are in the new term")
 }
 
+// The leader can reach only one of its four followers. With CheckQuorum, it steps down after an election
+// timeout and refuses proposals. Without CheckQuorum, it remains the leader and accepts them.
 func TestALeaderWithoutMajorityStepsDown(t *testing.T) {
 	for _, check := range []bool{false, true} {
 		c := newCluster(t, 5, func(cfg *Config) { cfg.CheckQuorum = check })

@@ -12,6 +12,8 @@ func (c *cluster) Read(server, id uint64) {
 	c.Deliver()
 }
 
+// A leader confirms a read only after a majority has replied to it. Read 100 is confirmed, but read 101
+// arrives after the leader has been cut off, so c.reads[1] must never get a second element.
 func TestAReadAsksAMajority(t *testing.T) {
 	c := newCluster(t, 3)
 	c.Elect(1)
@@ -32,6 +34,8 @@ func TestAReadAsksAMajority(t *testing.T) {
 	require.Equal(t, Follower, c.servers[1].role)
 }
 
+// A follower refuses a read while it knows no leader, and otherwise asks the leader for the read index. The
+// test keeps a copy of the leader's reply and delivers it a second time, which must have no effect.
 func TestAFollowerAsksTheLeader(t *testing.T) {
 	c := newCluster(t, 3)
 	require.ErrorIs(t, c.servers[2].Read(1), ErrNoLeader)
@@ -47,7 +51,8 @@ func TestAFollowerAsksTheLeader(t *testing.T) {
 	require.Len(t, c.reads[2], 1, "a duplicate reply must not answer the read twice")
 }
 
-// A new leader holds all committed entries but does not know that they are committed.
+// A new leader holds all committed entries, but may not know that they are committed. It must therefore delay
+// reads until it has committed the empty entry of its own term, which the test holds back at first.
 func TestANewLeaderReadsOnlyAfterCommittingItsEmptyEntry(t *testing.T) {
 	c := newCluster(t, 3)
 	c.Elect(1)
@@ -100,6 +105,8 @@ func TestOneRoundServesAllWaitingReads(t *testing.T) {
 	require.LessOrEqual(t, c.delivered, 8, "the first read needs one round, and all the others share a second one")
 }
 
+// The heartbeats that should confirm a read are lost. The next regular heartbeats must confirm the read
+// instead.
 func TestALostRoundIsFollowedByAnother(t *testing.T) {
 	c := newCluster(t, 3)
 	c.Elect(1)
@@ -110,6 +117,8 @@ func TestALostRoundIsFollowedByAnother(t *testing.T) {
 	require.Equal(t, []ReadState{{ID: 1, Index: 1}}, c.reads[1])
 }
 
+// A leader that is cut off refuses further reads once maxReads are waiting. A follower accepts any number of
+// reads, but remembers only maxReads of them.
 func TestWaitingReadsAreBounded(t *testing.T) {
 	c := newCluster(t, 3)
 	s := c.Elect(1)
@@ -132,6 +141,9 @@ func TestASingleServerReadsAlone(t *testing.T) {
 	require.Equal(t, []ReadState{{ID: 1, Index: 2}}, c.reads[1])
 }
 
+// While its lease lasts, a leader confirms a read without asking the others, even if it is cut off. The lease
+// is the election timeout of 10 ticks, less one tick and an allowance for 10% of clock drift, which leaves 7
+// ticks. A read after that must wait.
 func TestALeaseReadIsServedImmediately(t *testing.T) {
 	c := newCluster(t, 3, withLease)
 	s := c.Elect(1)
@@ -146,7 +158,8 @@ func TestALeaseReadIsServedImmediately(t *testing.T) {
 	require.Len(t, c.reads[1], 1, "the lease is over: 7 ticks after the last answered message was sent (§6.4.1)")
 }
 
-// No other leader is elected while a lease may be valid.
+// No other leader may be elected while a lease may be valid. Server 2 must therefore withhold its vote for an
+// election timeout (10 ticks) after it has heard from the leader or has restarted, even in a later term.
 func TestVotersHonorTheLease(t *testing.T) {
 	c := newCluster(t, 3, withLease)
 	c.Elect(1)

@@ -63,6 +63,9 @@ func TestConflictsSkipBackATermAtATime(t *testing.T) {
 	require.Less(t, c.delivered, 60, "messages to replace 500 entries of one term (fast back-up, end of §5.3)")
 }
 
+// Each row sends one AppendEntries, in the given term, to a follower whose entries have the terms 1, 1, 2, 2,
+// 2. The last three columns are the expected reply, the terms in the follower's log afterward, and its commit
+// index.
 func TestFollowerRepliesToAppendEntries(t *testing.T) {
 	log := []uint64{1, 1, 2, 2, 2}
 	entries := func(first uint64, terms ...uint64) (out []Entry) {
@@ -139,8 +142,8 @@ func TestLostAppendsAreRepairedByTheHeartbeat(t *testing.T) {
 	require.Equal(t, c.applied[1], c.applied[3])
 }
 
-// A follower that cannot be reached costs the leader no more than a window of entries and
-// the heartbeats.
+// Server 3 receives nothing while the leader commits 2,000 commands. The leader must limit both the number
+// and the size of its messages to server 3, which must still catch up once they are delivered.
 func TestADeadFollowerIsNotFlooded(t *testing.T) {
 	c := newCluster(t, 3)
 	s := c.Elect(1)
@@ -172,6 +175,8 @@ func TestMatchIndexOnlyGrows(t *testing.T) {
 		"an old refusal of an acknowledged entry is ignored (nextIndex > matchIndex, Figure 2)")
 }
 
+// Server 3 refuses an append that follows entry 1, and gives no ConflictIndex. The leader must go back to
+// entry 1 rather than to index 0, and must then repair the follower's log.
 func TestNextIndexStaysAboveZero(t *testing.T) {
 	c := newCluster(t, 3)
 	c.Logs(1, 1)
@@ -306,6 +311,8 @@ func TestSentEntriesDoNotChange(t *testing.T) {
 	require.Equal(t, "new", string(c.servers[1].log.entries[1].Command))
 }
 
+// The appends to server 3 are delivered in reverse order, and each of them twice. Its log must still end up
+// the same as the leader's, without a flood of retries.
 func TestPipelinedAppendsArriveInAnyOrder(t *testing.T) {
 	c := newCluster(t, 3)
 	c.Elect(1)

@@ -26,6 +26,7 @@ func TestEveryRuleHasANameAndFires(t *testing.T) {
 			fired[r] = true
 		}
 	}
+	// The first run covers pre-votes, leases, a leadership transfer and a leader that loses its majority.
 	c := newCluster(t, 3, withPreVote, withLease)
 	c.Tick(60)
 	leader := c.OneLeader()
@@ -40,6 +41,7 @@ func TestEveryRuleHasANameAndFires(t *testing.T) {
 	c.Tick(60)
 	watch(c)
 
+	// The second run covers a read, conflicting entries, a snapshot and requests from an old term.
 	c = newCluster(t, 3)
 	c.Elect(1)
 	c.Read(1, 1)
@@ -62,6 +64,7 @@ func TestEveryRuleHasANameAndFires(t *testing.T) {
 	c.Tick(60)
 	watch(c)
 
+	// The third run covers a snapshot of known entries, and a candidate that hears from a leader.
 	c = newCluster(t, 3)
 	c.Logs(1, 1, 1)
 	c.Ask(Message{From: 2, To: 1, Term: 2, Body: &InstallSnapshot{Snapshot: Snapshot{Index: 1, Term: 1}}})

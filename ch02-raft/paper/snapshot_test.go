@@ -23,6 +23,7 @@ func TestAFollowerFarBehindGetsTheSnapshot(t *testing.T) {
 		"the state replaces what the follower had (InstallSnapshot receiver 8, §7)")
 	require.Equal(t, "after", c.applied[3][len(c.applied[3])-1])
 	c.Restart(3)
+	// The 52 entries are the empty entry, the 50 numbers and "after".
 	require.EqualValues(t, 52, c.servers[3].lastApplied, "the snapshot is on the follower's disk")
 }
 
@@ -53,6 +54,7 @@ func TestALateSnapshotChangesNothing(t *testing.T) {
 
 func TestASnapshotOfKnownEntriesKeepsTheLog(t *testing.T) {
 	c := newCluster(t, 3)
+	// Server 1 has four entries of term 1, whose commands are "1/t1" to "4/t1".
 	c.Logs(1, 1, 1, 1, 1)
 	c.Ask(Message{
 		From: 2,
@@ -66,6 +68,7 @@ func TestASnapshotOfKnownEntriesKeepsTheLog(t *testing.T) {
 
 func TestASnapshotReplacesALogThatConflicts(t *testing.T) {
 	c := newCluster(t, 3)
+	// Server 1 has four entries of term 1.
 	c.Logs(1, 1, 1, 1, 1)
 	c.Ask(Message{
 		From: 2,

@@ -23,6 +23,8 @@ func TestLeadershipIsTransferred(t *testing.T) {
 	}
 }
 
+// The leadership is transferred to server 3, which is cut off and lacks 20 entries. Server 1 refuses
+// proposals but remains the leader until server 3 has caught up.
 func TestTheChosenServerIsBroughtUpToDateFirst(t *testing.T) {
 	c := newCluster(t, 3)
 	s := c.Elect(1)
@@ -50,6 +52,8 @@ func TestAFailedTransferIsAbandoned(t *testing.T) {
 		"after an election timeout the leader accepts commands again (dissertation §3.10)")
 }
 
+// The test asks the leader to transfer to itself and to an unknown server, and asks a follower to start a
+// transfer. Server 1 must remain the leader and keep accepting proposals.
 func TestInvalidTransfersAreIgnored(t *testing.T) {
 	c := newCluster(t, 3)
 	s := c.Elect(1)

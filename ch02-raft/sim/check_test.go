@@ -27,7 +27,8 @@ func steady(actions ...Action) Case {
 }
 
 // For each invariant, the test runs an engine with a bug that violates it, and expects the simulator to
-// notice.
+// report that invariant with the given message. The last two columns add any faults and settings that the bug
+// needs in order to show. The first two cases have no bug, and must pass.
 func TestEachInvariantCanFail(t *testing.T) {
 	restart := Action{At: 40 * Tick, Kind: Crash, Node: 2, For: 5 * Tick}
 	snapshots := func(c *Case) { c.Rates.CompactEvery = 5 }

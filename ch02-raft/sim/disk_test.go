@@ -22,8 +22,9 @@ func describe(d *disk) string {
 	return s
 }
 
-// A save writes the snapshot, then the entries, then the state. The test crashes after each of these
-// records.
+// This save has four records: the snapshot, two entries and the state, in that order. The index into the list
+// is the number of records that survive the crash, and the text is what the disk then holds. An entry is
+// written as index/term.
 func TestATornWriteLeavesAPrefix(t *testing.T) {
 	save := Save{Snapshot: &Snapshot{Index: 2, Term: 1}, Entries: entries(4, 5, 2), State: &HardState{Term: 2}}
 	for keep, want := range []string{
@@ -79,9 +80,9 @@ func (f *scriptedDisk) Crash([]Save, bool) (found Stored, err error) {
 	return found, nil
 }
 
-// The server writes a snapshot up to entry 3, then writes entry 5, and then crashes. The log does not
-// yet show that entry 3 was committed, so the next start ignores the snapshot, but a later start may use
-// it.
+// The server writes a snapshot up to entry 3, then writes entry 5, and then crashes. The log does not yet
+// show that entry 3 was committed, so the engine's disk may return the log without the snapshot. After a
+// second crash it returns the snapshot after all, and the simulator must accept both results.
 func TestASkippedSnapshotMayReappearLater(t *testing.T) {
 	snap := Snapshot{Index: 3, Term: 1}
 	d := disk{
@@ -96,8 +97,8 @@ func TestASkippedSnapshotMayReappearLater(t *testing.T) {
 	require.Equal(t, "term 0 snapshot 3/t1: 4/t1 5/t1", describe(&d))
 }
 
-// A server has taken the snapshot up to entry 2 twice, with a crash in between. Its disk may hold either
-// one.
+// A server has taken the snapshot up to entry 2 twice, because the first one went missing in a crash. Its
+// disk may hold either one, but no other, and must still hold entry 3.
 func TestASnapshotIsMadeAgainAfterACrash(t *testing.T) {
 	first := Snapshot{Index: 2, Term: 1, State: []byte("first")}
 	second := Snapshot{Index: 2, Term: 1, State: []byte("second")}
@@ -109,6 +110,7 @@ func TestASnapshotIsMadeAgainAfterACrash(t *testing.T) {
 	require.False(t, d.matches(Stored{Snapshot: first}, want), "entry 3 is missing")
 	another := Snapshot{Index: 2, Term: 1, State: []byte("another")}
 	require.False(t, d.matches(Stored{Snapshot: another, Entries: after}, want))
+	// The first snapshot may also reappear if the server has not taken a second one.
 	uncompacted := Stored{Entries: []Entry{{Index: 1, Term: 1}, {Index: 2, Term: 1}, after[0]}}
 	require.True(t, d.matches(Stored{Snapshot: first, Entries: after}, uncompacted))
 }

@@ -31,6 +31,9 @@ func unanswered(o Op, outcome Outcome) Op {
 	return o
 }
 
+// Each case is a history of requests for one key, and ok says whether it is linearizable. The two numbers of
+// a request are the times of its call and its response. Its last argument is the value that it read or
+// replaced, which is empty if the key did not exist.
 func TestLinearizable(t *testing.T) {
 	for _, c := range []struct {
 		name string
@@ -76,6 +79,8 @@ func TestLinearizableShowsTheOffendingResponse(t *testing.T) {
 		"    events 1 to 2: S0 #1 put x 1 = ok\n    events 3 to 4: S0 #2 put x 2 = ok\n    events 5 to 6: S0 #3 get x = 1")
 }
 
+// A Command must survive being encoded as text and parsed again, even with empty values, which are written as
+// "-". ParseCommand must refuse malformed text.
 func TestCommandsAreText(t *testing.T) {
 	for _, c := range []Command{
 		{1, "put", "a", "", "5"}, {2, "cas", "a", "5", "6"}, {3, "cas", "a", "", "6"},
@@ -95,6 +100,9 @@ func TestCommandsAreText(t *testing.T) {
 	}
 }
 
+// Marshal sorts the keys, so its result does not depend on the order of the writes. The second cas fails and
+// "hello" is not a command, so neither changes the store. UnmarshalStore must restore the store, and refuse
+// other text.
 func TestEqualStoresMarshalIdentically(t *testing.T) {
 	var s Store
 	for _, text := range []string{"#1 put b 5", "#2 put a 6", "#3 cas a 6 7", "#4 cas a 6 8", "hello"} {

@@ -35,7 +35,8 @@ func TestACorrectEnginePasses(t *testing.T) {
 	}
 }
 
-// The same case gives the same run, with or without a sink; another seed gives another run.
+// The same case gives the same run, whether or not its events are recorded. Different seeds give different
+// runs.
 func TestACaseAlwaysGivesTheSameRun(t *testing.T) {
 	hashes := map[trace.Hash]uint64{}
 	for seed := range uint64(30) {
@@ -73,7 +74,9 @@ func TestACaseThatCannotBeRunIsRefused(t *testing.T) {
 	}
 }
 
-// Frames are for visualizers; reading them does not change the run.
+// A frame is a visualizer's view of the cluster at one moment. Over the run, the frames must show the
+// isolation of S2 (four cut links, counting each direction), the log of S3 while it is down, and a message in
+// flight. Reading the frames must not change the run.
 func TestFramesShowARun(t *testing.T) {
 	c := steady(
 		Action{At: 50 * Tick, Kind: Isolate, Node: 2, For: 50 * Tick},
@@ -189,6 +192,7 @@ func TestShrinkRemovesIrrelevantActions(t *testing.T) {
 		if r.Failure == nil {
 			continue // no crash
 		}
+		// Shrink may use up to 300 runs.
 		small := Shrink(engine, c, r.Failure, 300)
 		require.Equal(t, EngineContract, small.Failure.Invariant)
 		require.LessOrEqual(t, len(small.Case.Actions), 2, "seed %d: %v", seed, small.Case.Actions)

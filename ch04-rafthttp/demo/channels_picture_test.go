@@ -53,7 +53,8 @@ func framesOf(t *testing.T, play func(*world)) []lang.Frame {
 	return picture.Frames
 }
 
-// A request is drawn as reaching the last step if and only if it is accepted.
+// The picture shows a handler's checks as a list of steps. A request must be drawn as reaching the last step
+// if and only if its response has the status 200 or 204.
 func TestOnlyAnAcceptedRequestPassesAllSteps(t *testing.T) {
 	for _, play := range []func(*world){playPipelineHandler, playStreamHandler, playSnapshotHandler} {
 		for _, f := range framesOf(t, play) {
@@ -66,6 +67,9 @@ func TestOnlyAnAcceptedRequestPassesAllSteps(t *testing.T) {
 	}
 }
 
+// There is one frame for each choice of channels to cut, and its Details list those channels. Each frame
+// shows a snapshot, an append and a heartbeat, which must be drawn as lost if and only if their channel is
+// cut.
 func TestAMessageIsLostOnlyOnACutChannel(t *testing.T) {
 	for _, f := range framesOf(t, func(w *world) { drawCuts(w.Picture) }) {
 		var l frame
@@ -87,6 +91,8 @@ func TestEveryFrameIsTheSameOnEachRun(t *testing.T) {
 	}
 }
 
+// Each frame shows the bytes of one write to a stream in hexadecimal, divided into labeled fields. The sizes
+// of the fields must add up to the number of bytes.
 func TestTheFieldsCoverEachWrite(t *testing.T) {
 	for _, f := range framesOf(t, playWriter) {
 		var write struct {

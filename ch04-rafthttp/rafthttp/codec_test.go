@@ -37,7 +37,8 @@ func decoded(typ streamType, r io.Reader) (messages []pb.Message, err error) {
 	}
 }
 
-// The bytes were recorded from etcd 3.4.23.
+// A link heartbeat keeps an idle stream open. On the message stream, it is an 8-byte length (0x1e) followed
+// by a message, whose bytes were recorded from etcd 3.4.23. On the msgapp stream, it is a single zero byte.
 func TestLinkHeartbeatsMatchEtcds(t *testing.T) {
 	recorded := "08 08 10 00 18 00 20 00 28 00 30 00 40 00 4a 0a 12 08 0a 02 28 00 10 00 18 00 50 00 58 00"
 	require.Equal(t, "000000000000001e"+strings.ReplaceAll(recorded, " ", ""),
@@ -51,7 +52,9 @@ func appendAfter(index, logTerm, term uint64, ents ...pb.Entry) pb.Message {
 	}
 }
 
-// This is the worked example from msgappv2_codec.go.
+// This is the worked example from msgappv2_codec.go. The second and third appends continue where the previous
+// one ended, so they use the short form msgTypeAppEntries. The first and fourth do not, so they are sent in
+// full as msgTypeApp.
 func TestMsgAppV2WorkedExample(t *testing.T) {
 	e := entries(11, 3, 3, 5)
 	messages := []pb.Message{
@@ -182,6 +185,7 @@ func TestAMillionEmptyEntriesAreRejected(t *testing.T) {
 	require.ErrorContains(t, err, "append of more than")
 }
 
+// No input may make a decoder panic or run forever.
 func FuzzDecoders(f *testing.F) {
 	f.Add(encoded(f, streamTypeMsgAppV2, appendAfter(10, 2, 3, entries(11, 3, 2, 9)...), appendAfter(12, 3, 3)))
 	f.Add(encoded(f, streamTypeMessage, appendAfter(10, 2, 3, entries(11, 3, 2, 9)...)))
@@ -194,7 +198,8 @@ func FuzzDecoders(f *testing.F) {
 	})
 }
 
-// Encoding allocates nothing, once the buffer has grown.
+// Once the buffer has grown, encoding and flushing a message may allocate at most once, whatever the size of
+// its entries.
 func TestEncodingDoesNotAllocate(t *testing.T) {
 	for _, typ := range []streamType{streamTypeMessage, streamTypeMsgAppV2} {
 		for _, bytes := range []int{100, 64 << 10} {

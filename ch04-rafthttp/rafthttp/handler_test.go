@@ -157,6 +157,8 @@ func brokenBody(r *http.Request) *http.Request {
 	return r
 }
 
+// The handler responds with status 500, and then panics with http.ErrAbortHandler, which is how a handler
+// tells net/http to close the connection.
 func TestAMessageThatRaftRefusesClosesTheConnection(t *testing.T) {
 	a := start(t, memnet.New(), 0xa)
 	defer a.stop()
@@ -199,6 +201,7 @@ func TestAnEndlessBodyIsRefused(t *testing.T) {
 	require.LessOrEqual(t, body.n, int64(most+bodyChunk), "unlimited body: no more is read than the size limit")
 	require.Zero(t, h.held.Load(), "the bytes of a finished request no longer count")
 
+	// Pretend that other requests hold all but 5 bytes of the limit.
 	h.held.Store(most - 5)
 	w = post(strings.NewReader("6 byte"))
 	require.Equal(t, "error reading raft message\n", w.Body.String(), "bodies together are bounded")
@@ -237,8 +240,9 @@ func (c *counting) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// A client sends one byte every so often. The server must disconnect it, because both the header and the
-// body have a time limit.
+// In each case, a client sends the text in head, and then one more byte at the interval in every. The server
+// must disconnect the client no later than the time in within, because both the header and the body have a
+// time limit.
 func TestASlowSenderIsDisconnected(t *testing.T) {
 	for _, c := range []struct {
 		name, head string

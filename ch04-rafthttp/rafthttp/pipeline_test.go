@@ -30,7 +30,8 @@ func TestTheOutcomeOfASnapshotByPipelineIsReported(t *testing.T) {
 	})
 }
 
-// If another member answers at an address, the next address is tried, as after a failure.
+// The first of the two URLs that member a has for b really belongs to c. Member c refuses the first message,
+// so a must report b as unreachable and send the second message to the other URL.
 func TestAnotherMembersAddressIsNotUsedAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := memnet.New()
@@ -70,7 +71,9 @@ func TestAPostWithoutAResponseTimesOut(t *testing.T) {
 	})
 }
 
-// The leader continues to send to a member that does not answer. That must not fill the log.
+// The leader continues to send to members that do not respond, so their queues overflow. That must be logged
+// only once for the peer 0xb and once for the remote 0xc. A remote is a member that is reached only by
+// pipeline.
 func TestDroppedMessagesAreLoggedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := memnet.New()

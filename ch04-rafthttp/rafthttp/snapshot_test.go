@@ -192,8 +192,9 @@ func (s *slow) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// Regression S14: two snapshots in quick succession must not be mixed up: each message comes after
-// its own database.
+// Regression S14: snapshots in quick succession must not be mixed up. The test sends three, each with its
+// index as its database. The first must reach raft with its own database, and the other two must be refused
+// because the first is still being received.
 func TestRegression_S14_TwoSnapshotsQuickly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, a, b := pair(t)
@@ -248,8 +249,8 @@ func TestRemovingAPeerCancelsItsSnapshot(t *testing.T) {
 	})
 }
 
-// The number of snapshots that are received at the same time is limited, because databases are
-// large.
+// Databases are large, so at most four snapshots are received at the same time, and at most one from each
+// sender. The arguments of begin and end are the IDs of the senders.
 func TestConcurrentSnapshotsAreLimited(t *testing.T) {
 	h := newSnapshotHandler(nil)
 	for _, from := range []string{"1", "2", "3", "4"} {

@@ -19,6 +19,8 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
+// While both streams are open, each type of message takes the channel in the table. The test then closes the
+// streams one by one: appends must fall back to the message stream, and finally everything to the pipeline.
 func TestEachMessageTypeHasItsChannel(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, a, b := pair(t)
@@ -101,6 +103,8 @@ func TestAnIdleStreamStaysOpen(t *testing.T) {
 	})
 }
 
+// While the link is cut, the peer must count as inactive, and each lost message must be reported to raft with
+// ReportUnreachable. After the link heals, the streams must reopen and deliver messages again.
 func TestStreamsReconnectAfterACutLinkHeals(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, a, b := pair(t)
@@ -129,6 +133,9 @@ func TestStreamsReconnectAfterACutLinkHeals(t *testing.T) {
 	})
 }
 
+// The first vote request fails because b is not listening yet. The second arrives by pipeline, because a
+// stream is dialed by its receiver, and b does not know a yet. Once b adds a as a peer, the streams open in
+// both directions.
 func TestAPeerThatStartsLaterIsReachedByPipelineThenByStream(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := memnet.New()
@@ -304,6 +311,8 @@ func TestRegression_M3_MessagesForAnotherMemberAreRefused(t *testing.T) {
 	})
 }
 
+// A message for the wrong member must be counted under only one reason in the metric refused, whichever
+// channel it arrives on.
 func TestARefusedMessageIsCountedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, a, b := pair(t)
@@ -341,7 +350,9 @@ func TestAnUnknownSenderCanBeAnswered(t *testing.T) {
 	})
 }
 
-// The number of remembered senders is limited.
+// A transport remembers the address of an unknown sender as a "remote", so that it can respond. Of the 100
+// senders here, only the latest maxLearned may be kept. A remote that was added with AddRemote is never
+// evicted.
 func TestOnlyTheLatestSendersAreRemembered(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := start(t, memnet.New(), 0xa)
@@ -356,7 +367,9 @@ func TestOnlyTheLatestSendersAreRemembered(t *testing.T) {
 	})
 }
 
-// RemovePeer may be called from raft's goroutine while Process waits for that goroutine.
+// RemovePeer may be called from raft's goroutine while Process waits for that goroutine, so it must return
+// without waiting for Process. Afterward, the peer must be gone from the statistics, and a snapshot for that
+// peer must be reported as failed.
 func TestRemovePeerDoesNotWaitForRaft(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, a, b := pair(t)
@@ -377,6 +390,8 @@ func TestRemovePeerDoesNotWaitForRaft(t *testing.T) {
 	})
 }
 
+// Member a skips the two unusable URLs of b and dials the third. After UpdatePeer, a must dial only the new
+// URLs. Streams are dialed by their receiver, so b.streaming(a) shows whether the dials of a have succeeded.
 func TestTheNextURLIsTriedAfterAFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := memnet.New()
@@ -396,6 +411,8 @@ func TestTheNextURLIsTriedAfterAFailure(t *testing.T) {
 	})
 }
 
+// In virtual time, both the round trip and the clock skew of a healthy peer are zero. The peer must become
+// unhealthy when its server stops, and an unknown member (0x77) has no status at all.
 func TestProbesMeasureRoundTripAndClockSkew(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, a, b := pair(t)
@@ -423,7 +440,8 @@ func TestStartNeedsAnIDAndARaft(t *testing.T) {
 
 var errDisk = errors.New("disk full")
 
-// Every failure of a message is reported to raft, and also the outcome of a snapshot.
+// Every message that is not delivered must be reported to raft with ReportUnreachable, and a failed snapshot
+// also with ReportSnapshot. The function reported returns the total number of ReportUnreachable calls so far.
 func TestUndeliveredMessagesAreReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := memnet.New()
@@ -459,6 +477,8 @@ func TestUndeliveredMessagesAreReported(t *testing.T) {
 	})
 }
 
+// Send drops messages for an unknown member, and for a peer that has been paused with CutPeer. In both cases,
+// it must report the snapshot as failed, and must not make such a report for the heartbeat.
 func TestSendReportsASnapshotThatItDrops(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, a, b := pair(t)

@@ -38,6 +38,8 @@ func (m *member) claimVersion(version string, other *member) {
 }
 
 // A peer's messages arrive on a stream that this member has dialed or, failing that, in the peer's requests.
+// If the peer runs etcd 3.6 or later, both must be refused, and the log must tell the operator how to remove
+// that peer.
 func TestNoMessageIsAcceptedFromAPeerThatIsTooNew(t *testing.T) {
 	for version, isAccepted := range map[string]bool{"3.5.33": true, "3.6.0": false, "3.7.5": false} {
 		synctest.Test(t, func(t *testing.T) {

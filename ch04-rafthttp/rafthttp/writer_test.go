@@ -75,6 +75,7 @@ func TestAfterAReconnectNoOldMessagesAreSent(t *testing.T) {
 		}
 		close(stuck.stuck)
 		synctest.Wait()
+		// There are two more reports: one for the failed write, and one for both waiting messages together.
 		require.Equal(t, 3, reported(), "unreachable is told of the one that was written, and of those that waited")
 
 		next := a.dial(&testStream{})

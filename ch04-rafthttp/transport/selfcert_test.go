@@ -12,8 +12,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// With a self-signed certificate, only clients that accept any certificate can connect. The
-// certificate is used until it expires.
+// A client with default settings refuses a self-signed certificate, but a client that uses the settings from
+// SelfCert connects. Later calls of SelfCert reuse the certificate until it expires after an hour, and then
+// replace it. A damaged file is reported instead of being replaced.
 func TestSelfSignedCertificate(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "fixtures", "client")
 	now := time.Now()

@@ -61,7 +61,9 @@ func get(t *testing.T, url string, info TLSInfo) error {
 	return err
 }
 
-// Each check refuses a certificate that passes all other checks.
+// In each case, rule changes the server's settings, and refused says whether the server must refuse the
+// client. Every refused client fails just one check. The last lines check the other direction, in which a
+// client refuses a server from an unknown CA.
 func TestClientCertificatesAreChecked(t *testing.T) {
 	ca, foreign := testcert.NewCA(t, "ca"), testcert.NewCA(t, "foreign")
 	serverCert, serverKey := ca.Issue(t, testcert.Name{CN: "server"})
@@ -310,6 +312,8 @@ func TestARenewedCertificateTakesEffectImmediately(t *testing.T) {
 	require.NoError(t, get(t, url, client))
 }
 
+// Missing or unusable files must be reported when a server's or a client's configuration is built, before any
+// connection is made. CipherSuite must likewise report an unknown name.
 func TestInvalidTLSSettingsAreReportedAtStartup(t *testing.T) {
 	ca := testcert.NewCA(t, "ca")
 	cert, key := ca.Issue(t, testcert.Name{CN: "x"})
@@ -335,6 +339,8 @@ func TestInvalidTLSSettingsAreReportedAtStartup(t *testing.T) {
 
 func TestEachReadAndWriteHasATimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
+		// The connection buffers 10 bytes, so a write of 11 bytes blocks. Reads time out after 5 seconds, and
+		// writes after 7.
 		n := memnet.NewSize(10)
 		inner, err := n.Host("a").Listen("a:1")
 		require.NoError(t, err)
@@ -372,6 +378,8 @@ func TestEachReadAndWriteHasATimeout(t *testing.T) {
 	})
 }
 
+// Listen refuses a socket file that is in use, but replaces one that a dead process has left behind. It must
+// not replace an ordinary file, and must refuse an unknown scheme.
 func TestListenOnASocketFile(t *testing.T) {
 	dir, err := os.MkdirTemp("", "s") // the path of a socket is limited to about 100 bytes
 	require.NoError(t, err)

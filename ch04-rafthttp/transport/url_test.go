@@ -11,7 +11,8 @@ import (
 	"insideetcd/ch01-intro/support/testenv/testcert"
 )
 
-// ParsePeerURL accepts the same URLs as etcd 3.4, and rejects the others with the same error messages.
+// ParsePeerURL accepts the same URLs as etcd 3.4, and rejects the others with the same error messages. Each
+// value of the map is the expected error, or empty if the URL is valid.
 func TestParsePeerURL(t *testing.T) {
 	for s, refused := range map[string]string{
 		"http://10.0.0.1:2380":         "",
@@ -35,7 +36,8 @@ func TestParsePeerURL(t *testing.T) {
 	}
 }
 
-// A round tripper uses the socket file in a member's URL.
+// In a URL with the scheme unix or unixs, "localhost:20001" is the name of a socket file in the current
+// directory. A request must reach the server through that file, with and without TLS.
 func TestRequestsOverSocketFiles(t *testing.T) {
 	dir, err := os.MkdirTemp("", "s") // the path of a socket is limited to about 100 bytes
 	require.NoError(t, err)

@@ -17,8 +17,9 @@ import (
 	"insideetcd/ch01-intro/support/testenv/testcert"
 )
 
-// Every certificate between the root and the client is checked for revocation. A revocation list is
-// ignored only if it comes from a different, known CA.
+// Every certificate between the root and the client is checked for revocation. A revocation list is ignored
+// only if it comes from a known CA other than the certificate's issuer. Each case gives a file of lists and
+// the expected result for the client's chain.
 func TestRegression_A5_WhichRevocationListsApply(t *testing.T) {
 	root, second := testcert.NewCA(t, "root"), testcert.NewCA(t, "second")
 	// The intermediate CA lacks the key usage cRLSign.
@@ -68,6 +69,9 @@ func (z zone) LookupAddr(ctx context.Context, addr string) ([]string, error) {
 	return z.LookupHost(ctx, addr)
 }
 
+// In each case, hosts lists the DNS names in a peer's certificate, and from is the address that the peer
+// connects from. The peer is accepted if one of the names resolves to that address, if the address resolves
+// to a matching name, or if the certificate names no hosts.
 func TestAPeerConnectsFromAnAddressInItsCertificate(t *testing.T) {
 	dns := zone{
 		"forward.test": "10.0.0.9",
@@ -197,7 +201,8 @@ func TestNamesOfCipherSuites(t *testing.T) {
 	require.False(t, found)
 }
 
-// Monitoring tools search the logs for this text, so every check must use it.
+// Monitoring tools search the logs for this text, so every check must use it. The three settings make the
+// checks of the common name, the host name and the client's address fail, in that order.
 func TestTheErrorForARefusedCertificateMatchesEtcds(t *testing.T) {
 	alice := tls.ConnectionState{PeerCertificates: []*x509.Certificate{{IPAddresses: []net.IP{net.IPv4(10, 9, 8, 7)}}}}
 	hello := &tls.ClientHelloInfo{Conn: fromLoopback{}}

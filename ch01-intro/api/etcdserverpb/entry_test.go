@@ -41,6 +41,8 @@ func writeRequest3_4(id uint64, method, path, val string, dir bool, prevExist, r
 	return b
 }
 
+// A bare Request is a v2 request that is stored in a log entry by itself, without an InternalRaftRequest
+// around it. Each one must be decoded as a v2 request, and must encode to the same bytes again.
 func TestBareRequestIsNotDecodedAsInternalRaftRequest(t *testing.T) {
 	yes := true
 	const attributes = `{"name":"m1","clientURLs":["http://127.0.0.1:2379"]}`
@@ -106,8 +108,9 @@ func TestEmbeddedV2RequestIsDecodedToo(t *testing.T) {
 	require.Equal(t, "/1/k", v2.Path)
 }
 
-// The field v2 is declared as bytes, so the generated decoder accepts any bytes there.
-// DecodeRaftEntry decodes them strictly.
+// The field v2 is declared as bytes, so the generated decoder accepts even "PUT", which is not an encoded
+// Request. DecodeRaftEntry must notice that, and read the whole entry as a bare v2 Request instead. That
+// succeeds, because field 2 of a Request is its method.
 func TestEmbeddedV2RequestIsDecodedStrictly(t *testing.T) {
 	data, err := (&InternalRaftRequest{ID: 7, V2: []byte("PUT")}).MarshalVTStrict()
 	require.NoError(t, err)
@@ -126,6 +129,8 @@ func TestUnknownEntryDataIsRefusedWithBothReasons(t *testing.T) {
 	}
 }
 
+// DecodeRaftEntry must return either a request or an error, but never both. If well-formed data decodes
+// without a v2 request, MayBeV2 must report false.
 func FuzzDecodeRaftEntry(f *testing.F) {
 	f.Add([]byte{})
 	f.Add(writeRequest3_4(7, "SYNC", "", "", false, nil, nil))

@@ -37,6 +37,8 @@ message Metadata {
 
 const recordedPath = "testdata/etcd-3.4.23.txt"
 
+// The hand-written encoders must produce the same bytes as the protobuf library, for the given values and for
+// random ones. The numbers 1 and 2 are the seeds of the random values.
 func TestEncodingMatchesTheProtobufLibrary(t *testing.T) {
 	s := wiretest.Compile(t, layout)
 	wiretest.CheckWriting(t, s, "Request", 1, etcdserverpb.Request{},
@@ -44,6 +46,8 @@ func TestEncodingMatchesTheProtobufLibrary(t *testing.T) {
 	wiretest.CheckWriting(t, s, "Metadata", 2, etcdserverpb.Metadata{})
 }
 
+// The recording holds v2 requests and WAL metadata that etcd 3.4.23 wrote. CheckBytes decodes each of them,
+// and checks that encoding it again gives the same bytes.
 func TestRecordedRequests(t *testing.T) {
 	recorded := wiretest.Recorded(t, recordedPath)
 	var requests []string

@@ -70,6 +70,8 @@ func TestAppendingToTheKeyDoesNotOverwriteTheNextField(t *testing.T) {
 	require.Equal(t, example, r)
 }
 
+// In each case, key is what Key must return, which is empty if the damage is in the key itself. WithoutValue
+// must leave the bytes as they are, and Decode must refuse all of them except the empty input.
 func TestAccessorsReturnTheFieldsBeforeDamagedBytes(t *testing.T) {
 	for _, c := range []struct {
 		name string

@@ -59,11 +59,13 @@ func TestDecoderSkipsFieldsThatAreNotRead(t *testing.T) {
 
 func TestDecoderAcceptsPackedAndUnpackedRepeatedFields(t *testing.T) {
 	var p parcel
+	// The tag 0x20 precedes a single number, and the tag 0x22 precedes a length and a packed list of numbers.
 	require.NoError(t, p.decode(wire.NewDecoder("parcel", []byte{0x20, 1, 0x22, 2, 2, 3, 0x20, 4})))
 	require.Equal(t, []uint64{1, 2, 3, 4}, p.numbers)
 }
 
-// An error names the message, the field and the offset within the outermost input.
+// An error names the message, the field and the offset within the outermost input. In each case, the error
+// must begin with the text in where, and end with the text in what.
 func TestDecoderErrors(t *testing.T) {
 	for _, c := range []struct {
 		name, where, what string

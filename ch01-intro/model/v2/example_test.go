@@ -84,7 +84,8 @@ func ExampleTree_CreateInOrder() {
 	// at 2  {"errorCode":105,"message":"Key already exists","cause":"/queue","index":2}
 }
 
-// A swap or a deletion can depend on the value and the index of a file.
+// A swap or a deletion can depend on the value and the index of a file. The arguments after the path are the
+// expected value and the expected index, where an index of 0 is not compared.
 func ExampleTree_CompareAndSwap() {
 	s := begin()
 	s.Set("/a", file("1"))
@@ -112,7 +113,8 @@ func ExampleTree_CompareAndSwap() {
 	// at 4  {"errorCode":102,"message":"Not a file","index":4}
 }
 
-// A directory is deleted only with dir or recursive.
+// The two flags of Delete are dir and recursive. An empty directory can be deleted with either flag, but a
+// directory with children needs recursive.
 func ExampleTree_Delete() {
 	s := begin()
 	s.Set("/dir/a", file("1"))

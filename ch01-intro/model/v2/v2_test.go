@@ -17,6 +17,7 @@ func TestACloneIsIndependent(t *testing.T) {
 	_, err = clone.Set("/b", file("1"))
 	require.NoError(t, err)
 	require.NotEqual(t, tree.Hash(), clone.Hash())
+	// The original began at index 7, and has seen only the write of /a.
 	require.EqualValues(t, 8, tree.Index())
 	_, err = tree.Get("/b", false)
 	require.EqualError(t, err, "100: Key not found (/b)")

@@ -65,6 +65,8 @@ func TestAStoryIsPrintedInOneLanguage(t *testing.T) {
 	}
 }
 
+// Each key of the map is a line, and its value holds the lines that Fold must break it into. The character 字
+// takes three bytes, so half[3:] is one character shorter than half.
 func TestALongLineIsFolded(t *testing.T) {
 	word, half := strings.Repeat("x", 60), strings.Repeat("字", 48) // 60 and 96 columns
 	for line, want := range map[string][]string{
@@ -82,6 +84,8 @@ func TestALongLineIsFolded(t *testing.T) {
 	}
 }
 
+// Simplify converts both characters and vocabulary. Unsettled lists what Simplify cannot convert reliably:
+// nothing in the texts of the map, but an ambiguous word and an unknown character in the last text.
 func TestSimplify(t *testing.T) {
 	for traditional, want := range map[string]string{
 		"「日誌複製」的訊息":                       "“日志复制”的消息",
@@ -96,6 +100,7 @@ func TestSimplify(t *testing.T) {
 	require.Equal(t, []string{"儲存", "龜"}, Unsettled("儲存，龜"))
 }
 
+// The word 檔案 is converted to 文件 where it is part of the format, but not where it is the argument for %s.
 func TestValuesAreNotConverted(t *testing.T) {
 	var out strings.Builder
 	Story{Out: &out, In: Simplified}.Explain(Text{ZH: "檔案%s"}, "檔案")

@@ -80,6 +80,8 @@ func TestADeadlineCanBeMovedDuringARead(t *testing.T) {
 	})
 }
 
+// While a link is cut, a write succeeds but its bytes do not arrive, and a dial waits. After the link is
+// healed, a waiting dial succeeds and the bytes that were written earlier arrive.
 func TestACutLinkLosesNothingAndReturnsNoError(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, b, a := connected(t, 100)
@@ -125,6 +127,9 @@ func TestAResetIsNoticedOnBothSides(t *testing.T) {
 	})
 }
 
+// A dial is refused if nothing listens at the address, or if the listener's backlog is full. The test also
+// checks that a listener holds its address until it is closed, and that a dial over a cut link waits instead
+// of being refused.
 func TestADialWithoutAListenerIsRefused(t *testing.T) {
 	n := New()
 	_, err := n.Host("b").DialContext(t.Context(), "tcp", "a:1")
@@ -197,10 +202,14 @@ func TestDialsAndWritesAreDelayedByTheRoundTrip(t *testing.T) {
 		got, err := io.ReadAll(far)
 		require.NoError(t, err)
 		require.Equal(t, "last words", string(got))
+		// The dial took a whole round trip, and the bytes took half of one.
 		require.Equal(t, 900*time.Millisecond, time.Since(began))
 	})
 }
 
+// Both directions are delayed by a second, but only the direction from a to b is cut, for a minute. Bytes
+// from b therefore arrive after a second, and bytes from a after a minute, even though a has closed its end
+// by then.
 func TestEachDirectionOfALinkCanBeCutAndDelayed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := New()

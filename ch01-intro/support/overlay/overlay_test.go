@@ -9,6 +9,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// An overlay replaces text in a file without changing the file on disk, and the old text must occur exactly
+// once. Write saves the changed files elsewhere, and returns the go command's -overlay flag that refers to
+// them.
 func TestOverlay(t *testing.T) {
 	root := t.TempDir()
 	require.NoError(t, os.MkdirAll(filepath.Join(root, "a"), 0o755))

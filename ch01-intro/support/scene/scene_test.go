@@ -10,6 +10,8 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
+// Each case gives a command line of a chapter's program, the exit status, and text that stdout and stderr
+// must contain. An empty text means that nothing may be written to that stream.
 func TestTheCommandLine(t *testing.T) {
 	t.Setenv("LC_ALL", "en")
 	vote := lang.Text{EN: "a vote", ZH: "投票"}
@@ -17,6 +19,8 @@ func TestTheCommandLine(t *testing.T) {
 	step := func(seen string, err error) Step {
 		return Step{vote, func() ([]string, error) { return strings.Fields(seen), err }}
 	}
+	// The scene "rainy" fails at its second step, and "silent" fails because its step shows nothing. The tool
+	// "sim" exits with the number of its arguments.
 	scenes := []Scene{
 		{Name: "vote", Section: "2.1", About: vote, Play: func(s lang.Story) error { s.Explain(vote); return nil }},
 		{Name: "broken", Section: "2.5.1", Play: func(lang.Story) error { Check(false, "one leader"); return nil }},

@@ -33,6 +33,9 @@ func TestMain(m *testing.M) {
 	Main(Tour{}, Scene{Name: "night", Play: night, Virtual: true}, Scene{Name: "broken", Play: broken})
 }
 
+// The tour plays both paragraphs of the scene "night" (see TestMain), which sleeps for eight hours of virtual
+// time, starting at midnight. Each paragraph must follow its introduction, and the tour must then print the
+// lesson and the next command.
 func TestATourContinuesAfterASceneInVirtualTime(t *testing.T) {
 	t.Setenv(asChapter, "1")
 	tour := Tour{

@@ -24,6 +24,8 @@ func write(t *testing.T, path, name string, steps func(hop.Hook)) []Event {
 	return events
 }
 
+// A leader and a follower each record their part of one write in a file of their own. The test checks one of
+// the follower's events in full, and then the merged trace, in which the follower's lines are indented.
 func TestTheFilesOfServersAreMerged(t *testing.T) {
 	const m1, m2, request = 0x8e9e05c52164694d, 0x91bc3c398fb3c146, 0x694d7587dd5a2c04
 	dir := t.TempDir()
@@ -75,6 +77,8 @@ func TestARestartedServerAppendsToItsFile(t *testing.T) {
 	require.Len(t, write(t, path, "m1", start), 1)
 	events := write(t, path, "m1", start)
 	require.Len(t, events, 2)
+	// The Value of a start event is its wall-clock time, and Merge must keep the interval between the two
+	// starts.
 	require.Equal(t, events[1].Value-events[0].Value, uint64(Merge(events)[1].At))
 }
 

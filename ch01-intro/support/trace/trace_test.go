@@ -50,6 +50,9 @@ func TestATraceRoundTrips(t *testing.T) {
 	require.Equal(t, want, got)
 }
 
+// Read tolerates a truncated last line and unknown fields, but refuses invalid JSON and later versions. In
+// each case, wants is a part of the expected error, or empty for no error, and events is the number of events
+// returned.
 func TestReadRefusesOtherFiles(t *testing.T) {
 	good := `{"v":1,"seq":1,"at":0,"kind":"run"}` + "\n"
 	for _, c := range []struct {

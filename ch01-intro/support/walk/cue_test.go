@@ -9,6 +9,9 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
+// A cue is a comment in a walk that links the text to a moment of an animation (see Cue). An English cue must
+// name that moment, whereas a Chinese cue may give only its sentence. The test inserts each cue at line 27 of
+// the sample walk.
 func TestCues(t *testing.T) {
 	parse := func(l lang.Language, text, cue string) (Walk, error) {
 		text = strings.Replace(text, "The state.", "The state.\n\n<!-- cue: "+cue+" -->", 1)
@@ -36,6 +39,9 @@ func TestCues(t *testing.T) {
 	}
 }
 
+// Only the comments that begin with "figure:" get a numbered picture. A figure marked "without" shows the bug
+// that the nearest command above it plants. For the first figure, that is the command "labs without a-bug" in
+// the sample walk.
 func TestFiguresAreNumberedAndShowTheNearestBug(t *testing.T) {
 	text := strings.Replace(english, "Two leaders.", `<!-- figure: One. | election 1 without -->
 

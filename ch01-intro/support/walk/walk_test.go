@@ -82,6 +82,8 @@ func files(en, zh string) fstest.MapFS {
 	return fstest.MapFS{"ch02/book/en/2.1.md": file(en), "ch02/book/zh-TW/2.1.md": file(zh)}
 }
 
+// Read must find the title, questions, stops (numbered sections about one declaration), commands and sections
+// of the sample walk in the constant english. The numbers such as 23 and 27 are line numbers in that text.
 func TestRead(t *testing.T) {
 	walks, err := Read(files(english, chinese), lang.English)
 	require.NoError(t, err)
@@ -135,6 +137,8 @@ S1 candidate
 ~~~
 `
 
+// A chapter's lesson is its README, and Read returns it first. The test also checks that the lesson's excerpt
+// comment becomes a Stop, and that its output is assigned to its command.
 func TestALessonComesBeforeTheWalksOfItsChapter(t *testing.T) {
 	top := files(english, chinese)
 	top["ch02/README.md"] = file(lesson)
@@ -155,6 +159,8 @@ func TestALessonComesBeforeTheWalksOfItsChapter(t *testing.T) {
 		"output belongs to the nearest command, even in another section")
 }
 
+// The pages 1 and 2 are lessons, and 1.1 and 2.1 are walks. Each pair holds the expected previous and next
+// page of the same kind, or "" if there is none.
 func TestNeighborsKeepsLessonsAndWalksApart(t *testing.T) {
 	all := []Walk{{ID: "1"}, {ID: "1.1"}, {ID: "2"}, {ID: "2.1"}}
 	for i, want := range [][2]string{{"", "2"}, {"", "2.1"}, {"1", ""}, {"1.1", ""}} {
@@ -163,6 +169,8 @@ func TestNeighborsKeepsLessonsAndWalksApart(t *testing.T) {
 	}
 }
 
+// A walk with an ID such as 2.1-odd answers a question about the design. It must be sorted after the ordinary
+// walks of section 2.1, and before those of section 2.2.
 func TestAWhyWalkFollowsTheWalksOfItsSection(t *testing.T) {
 	top, want := fstest.MapFS{}, []string{"2.1a", "2.1b", "2.1-odd", "2.2"}
 	for _, id := range want {
@@ -229,6 +237,9 @@ func TestBothLanguagesAreTheSameWalk(t *testing.T) {
 	require.ErrorContains(t, err, "ch02/book/zh-CN/2.1.md")
 }
 
+// An excerpt shows the selected lines together with the code that encloses them, and replaces the rest with
+// "// ...". In want, a "|" stands for a line break. Excerpt fails if the selected text is only in a comment,
+// if a span ends before it begins, or if the result is too long.
 func TestExcerpt(t *testing.T) {
 	d := Declaration{Source: `// f is long.
 //
@@ -274,6 +285,9 @@ func f() {
 	require.ErrorContains(t, err, "31 lines of code")
 }
 
+// The bridge is the table that maps etcd's declarations to ours. The cells of a row are the walk, the place
+// in the book's etcd, the places in today's etcd, our names, and a note in each language. After reading a
+// valid row, the test damages that row in four ways, each of which must be reported.
 func TestReadBridgeParsesAndChecksRows(t *testing.T) {
 	const row = "2.1\traft/raft.go:raft.campaign:7\traft/raft.go:raft.hup:9, api/rpc.proto\tpaper.Start\t\t\n"
 	top := files(english, chinese)
@@ -299,6 +313,8 @@ func TestReadBridgeParsesAndChecksRows(t *testing.T) {
 	}
 }
 
+// Declarations maps each name in the Go and proto files of a folder to its source text, including its
+// comments. A field maps to its whole struct, other files are ignored, and a missing folder is an error.
 func TestDeclarations(t *testing.T) {
 	sources := fstest.MapFS{
 		"a/log.go": {Data: []byte(`package a
@@ -373,6 +389,9 @@ func TestAPlaceRoundTripsThroughItsURL(t *testing.T) {
 	assert.False(t, ok, "another release")
 }
 
+// The result has one character for each of the lines 100 to 121: "x" if the line is shown, "." if it is the
+// first of an omitted run, and "-" for the rest of that run. Lines 103 and 115 are shown with three lines
+// after each. Of the remaining runs, only the one of eight lines is long enough to be omitted.
 func TestSelectAroundFoldsOnlyLongRuns(t *testing.T) {
 	d := Declaration{FirstLine: 100, Source: "func f() {\n" + strings.Repeat("a()\n", 20) + "}"}
 	var got []byte

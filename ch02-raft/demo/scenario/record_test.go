@@ -19,6 +19,9 @@ func steps(t *testing.T, s Scene, acts ...Act) record.Recording {
 	return r
 }
 
+// The steps of a scene's recording must contain the same lines that playing its commands as a script prints.
+// The recording must also be complete, and may end with a violated invariant only if the script expects a
+// history that is not linearizable.
 func TestARecordingShowsWhatItsScriptPrints(t *testing.T) {
 	for _, scene := range Scenes() {
 		r := steps(t, scene)
@@ -42,12 +45,15 @@ func TestARecordingShowsWhatItsScriptPrints(t *testing.T) {
 			if !slices.Contains(lines, step.Lines[0]) {
 				recorded = append(recorded, step.Lines...)
 			}
+			// No placeholder may be left in a caption.
 			require.NotContains(t, r.Texts[step.Sentence].EN+r.Texts[step.Sentence].ZH, "{")
 		}
 		require.Equal(t, printed, strings.Join(recorded, "\n")+"\n", scene.Name)
 	}
 }
 
+// A branch is a run into which the user has inserted a command (an Act). Wherever the test inserts a crash,
+// the steps before the crash must stay the same, and the recording must open at the crash.
 func TestABranchKeepsAllEarlierSteps(t *testing.T) {
 	scene := NewScene("nodes=3 heartbeat=5")
 	whole := steps(t, scene)
@@ -59,6 +65,8 @@ func TestABranchKeepsAllEarlierSteps(t *testing.T) {
 	}
 }
 
+// The user drops the second message of a scene just after it is sent. That message must be lost in the step
+// of the command, and the first message must not be affected.
 func TestAnActLosesOneMessage(t *testing.T) {
 	scene := Scenes()[0]
 	whole := steps(t, scene)
@@ -69,6 +77,8 @@ func TestAnActLosesOneMessage(t *testing.T) {
 	require.Equal(t, branch.Start, branch.Messages[1].Ended)
 }
 
+// RecordUntil keeps only the last moves of a run, here those up to move 500. Its steps and its first message
+// must agree with the same part of the full recording.
 func TestAWindowShowsTheSameRun(t *testing.T) {
 	scene := NewScene("nodes=5 heartbeat=3")
 	acts := []Act{{50, "crash 3"}, {400, "restart 3"}, {900, "heal"}}
@@ -92,6 +102,8 @@ func TestADelayedMessageIsOvertaken(t *testing.T) {
 	require.Greater(t, branch.Messages[0].Ended, branch.Messages[10].Ended)
 }
 
+// A command that would run almost forever is cut short, and the recording is marked as Full. In the second
+// half, each key of the map is a part of the error with which Record must refuse the inserted commands.
 func TestARecordingIsBounded(t *testing.T) {
 	scene := NewScene("nodes=3")
 	for _, endless := range []string{"run 2000000000", "tick 1 2000000000"} {

@@ -45,6 +45,8 @@ func TestRunReproducesTheRecordedScript(t *testing.T) {
 	require.ErrorContains(t, err, `there is no script "nothing"; there are `)
 }
 
+// In a script, "~ " marks a line of output as a detail. A brief story omits such lines, and also the comments
+// and commands.
 func TestABriefStoryPrintsOnlyTheMainEvents(t *testing.T) {
 	const script = "# Two nodes fail.\ncrash 2\ncrash 3\n----\n~ S2 crashes\nS3 crashes\n"
 	output, err := Run(paperengine.Engine{}, script)
@@ -57,7 +59,8 @@ func TestABriefStoryPrintsOnlyTheMainEvents(t *testing.T) {
 	require.Equal(t, "# Two nodes fail.\ncrash 2\ncrash 3\n----\nS2 crashes\nS3 crashes\n\n", whole.String())
 }
 
-// The comments of a script are complete in both languages.
+// A block of a script must have a comment either in both languages or in neither, and no comment may be wider
+// than 98 columns. The last two checks show how In selects the comments of one language.
 func TestEachStepHasCommentsInBothLanguages(t *testing.T) {
 	for _, name := range Names() {
 		text, err := Text(name)
@@ -88,6 +91,8 @@ func play(t *testing.T, lines ...string) (string, error) {
 	return p.Play(lines[len(lines)-1])
 }
 
+// The messages of a campaign stay in flight, where the command "wire" lists them, until a command delivers or
+// drops them. Delivering or dropping one message must not affect the other.
 func TestNothingHappensWithoutACommand(t *testing.T) {
 	out, err := play(t, "campaign 2", "wire")
 	require.NoError(t, err)
@@ -103,6 +108,9 @@ func TestNothingHappensWithoutACommand(t *testing.T) {
 	require.Equal(t, "S2 → S3 RequestVote term 1 (last 0/t0)\n", out)
 }
 
+// Both followers have slow disks, so they hold entry 2 without having synced it, which "log" shows with
+// parentheses. The write is acknowledged once one follower syncs. If both crash instead, only S3 keeps the
+// entry, because keep=1 lets one record reach its disk.
 func TestASlowDiskDelaysReplies(t *testing.T) {
 	steps := []string{"elect 1", "run 1", "slow 2", "slow 3", "propose 1 x=5", "deliver"}
 	out, err := play(t, append(steps, "log")...)
@@ -118,6 +126,9 @@ func TestASlowDiskDelaysReplies(t *testing.T) {
 		"a crash loses what was not synced, except for the records that reached the disk")
 }
 
+// The old leader S1 is in the minority of a partition, while the new leader S3 writes x=6. The history is
+// linearizable until S1 serves a read from its own state. After the partition heals, all five servers have
+// the new value.
 func TestPartitionsAndHistories(t *testing.T) {
 	steps := []string{"cluster nodes=5", "elect 1", "propose 1 x=5", "run 1",
 		"partition 1 2 | 3 4 5", "elect 3", "propose 3 x=6", "run 1"}
@@ -161,6 +172,8 @@ func TestExpectationsCanFail(t *testing.T) {
 	}
 }
 
+// In a script, the expected output follows "----". The second command expects "many" but prints "ok", so Run
+// must report the difference and return the script with the actual output.
 func TestRunReportsDifferences(t *testing.T) {
 	output, err := Run(paperengine.Engine{}, "# why\nexpect no leader\n----\nok\n\nexpect wire 0\n----\nmany\n")
 	require.ErrorContains(t, err, "\"expect wire 0\" led to\nok\n\ninstead of\nmany")

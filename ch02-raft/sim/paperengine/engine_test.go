@@ -44,7 +44,8 @@ func TestRandomFaults(t *testing.T) {
 	}
 }
 
-// TestExplainNamesRules also checks that a leader's status includes its followers.
+// With Explain set, a single server that elects itself must report the rules that it followed, in order, with
+// the values that each rule saw. The test also checks that a leader's status includes the match indexes.
 func TestExplainNamesRules(t *testing.T) {
 	cfg := sim.Config{
 		ID:             1,

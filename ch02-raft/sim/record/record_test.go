@@ -23,8 +23,9 @@ func traceFile(t testing.TB, events ...trace.Event) *bytes.Buffer {
 	return &file
 }
 
-// A trace contains less than the simulator knows, but what it does contain must agree with the
-// simulator.
+// The test records each simulated run twice: directly from the simulator, and from the run's trace, which
+// contains less. Both recordings must end with the same role, term, commit index and last entry on each
+// server.
 func TestACaseAndItsTraceEndInTheSameState(t *testing.T) {
 	for seed := range uint64(3) {
 		c, file := sim.Draw("paper", 3, seed), filepath.Join(t.TempDir(), "steps.json")
@@ -52,6 +53,9 @@ func TestACaseAndItsTraceEndInTheSameState(t *testing.T) {
 	}
 }
 
+// The leader's trace shows that it sent entry 9, and the follower's trace shows that it received and saved
+// that entry. Read must join the two into one message from server 1 to server 2, which is sent in step 2 and
+// arrives in step 3.
 func TestTheTracesOfTwoServersShowAnEntryInFlight(t *testing.T) {
 	const a, b = 0x8e9e05c52164694d, 0x91bc3c398fb3c146
 	r, err := Read(
@@ -73,6 +77,8 @@ func TestTheTracesOfTwoServersShowAnEntryInFlight(t *testing.T) {
 	require.Equal(t, []Entry{{Index: 9, Synced: true}}, r.Logs[end[1].Log], "a follower's trace does not tell the term")
 }
 
+// The constant step is a valid recording that lacks only its closing brace. Each key of the map is an invalid
+// file, and its value is a part of the expected error. A file that never ends must be refused too.
 func TestABadFileIsRefused(t *testing.T) {
 	const step = `{"steps":[{"lines":["x"],"nodes":[{"log":0}]}],"texts":[{}],"logs":[[]]`
 	for text, want := range map[string]string{

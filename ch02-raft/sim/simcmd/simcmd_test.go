@@ -76,8 +76,9 @@ func TestASweepIsDeterministic(t *testing.T) {
 	require.Equal(t, sweep(1), sweep(2))
 }
 
-// A failure report shows the seed, the violated invariant, statistics, the shrunk actions, the files
-// that were written, and a command that reproduces the failure.
+// The engine forgets to save its vote, and the report must show the seed, the violated invariant and how far
+// the case was shrunk. The test then follows the report: it runs the replay command, and reads the recording
+// and the trace that were written. Each must show the violation.
 func TestAFailureShowsHowToReplayIt(t *testing.T) {
 	dir := t.TempDir()
 	status, out, _ := command(t, "-engine", "forgetful", "-seeds", "50", "-out", dir)
@@ -121,6 +122,7 @@ func TestAFailureShowsHowToReplayIt(t *testing.T) {
 	require.Equal(t, string(data), again, "the replay gives the trace")
 }
 
+// A seed without a violation can be replayed in each of the three formats: text, table and JSON.
 func TestReplayOfAGoodSeed(t *testing.T) {
 	status, out, _ := command(t, "-engine", "paper", "-seed", "3", "-replay")
 	require.Zero(t, status)
@@ -149,7 +151,8 @@ func TestMistakesAreExplained(t *testing.T) {
 	}
 }
 
-// An interrupted sweep reports the seeds that it has finished, and does not count as a failure.
+// A sweep is a run of many seeds. A sweep that reaches its time limit reports the seeds that it has finished
+// and does not count as a failure.
 func TestASweepCanBeInterrupted(t *testing.T) {
 	status, out, _ := command(t, "-engine", "paper", "-nodes", "3", "-for", "50ms")
 	require.Zero(t, status)

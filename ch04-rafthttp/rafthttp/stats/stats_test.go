@@ -9,7 +9,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The JSON has the same form as that of Debian's etcd 3.4.23.
+// The JSON has the same form as that of Debian's etcd 3.4.23. The test checks it without a follower, with a
+// new follower, after two successful sends and a failed one, and after the follower is forgotten. Latencies
+// are in milliseconds, and the minimum starts at 2^63.
 func TestLeaderJSON(t *testing.T) {
 	ls := NewLeaderStats("a1")
 	require.JSONEq(t, `{"leader":"a1","followers":{}}`, string(ls.JSON()))
@@ -25,6 +27,9 @@ func TestLeaderJSON(t *testing.T) {
 	require.JSONEq(t, `{"leader":"a1","followers":{}}`, string(ls.JSON()))
 }
 
+// For ten seconds, the server receives an append of 50 bytes every 10 ms, so it must report being a follower
+// that receives 100 appends and 5,000 bytes per second. When it later sends an append, it must report being
+// the leader.
 func TestServerJSON(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ss := NewServerStats("m1", "a1")

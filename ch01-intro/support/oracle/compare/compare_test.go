@@ -78,6 +78,8 @@ func (t *modelTarget) Cancel(id int64) error {
 	return nil
 }
 
+// When the target is a second model, no history may diverge. The totals show that the 30 histories contained
+// enough requests, events and watches for that to mean something.
 func TestAModelAgreesWithItself(t *testing.T) {
 	var total Report
 	for seed := range uint64(30) {
@@ -200,7 +202,9 @@ func TestFaultsAreFound(t *testing.T) {
 	}
 }
 
-// A known difference is counted instead of being reported. It ends the history only if its row says so.
+// The target returns the wrong error for a repeated compaction. If a Row (an entry in the list of known
+// differences) explains that, the difference is only counted, and the history continues unless Row.Ends is
+// set. Without the Row, the second request is a divergence.
 func TestAKnownDifferenceIsNotADivergence(t *testing.T) {
 	plant := func() *modelTarget {
 		w := newModelTarget()

@@ -22,6 +22,9 @@ func hopsOf(texts string) (hops []hop.Hop) {
 	return hops
 }
 
+// The leader m2 commits after m3 has acknowledged the entry, but before m1 has saved it. The timeline must
+// say that m1 was not waited for, and must draw a reply only from m3. The last column of a row names the walk
+// (a guided reading of the code) that explains the row.
 func TestTheLeaderDoesNotWaitForTheSlowerFollower(t *testing.T) {
 	hops := hopsOf(`client:sent m2:saving m2:replicated m3:received m1:received m2:saved m3:saved
 		m3:acknowledged m2:committed m1:saved m1:acknowledged client:returned`)
@@ -43,13 +46,17 @@ func TestTheLeaderDoesNotWaitForTheSlowerFollower(t *testing.T) {
 	}, links)
 }
 
-// The client has sent its request to a follower, and the leader is another etcd that records no hops.
+// The client has sent its request to the follower m1, and the leader is another etcd that records no hops.
+// Although m3 acknowledges the entry just before m1 commits it, the timeline must not draw a reply from m3 to
+// m1.
 func TestAFollowerGetsNoReplyFromAnotherFollower(t *testing.T) {
 	for _, l := range linksOf(hopsOf(`client:sent m1:received m3:received m1:saved m3:saved m3:acknowledged m1:committed`)) {
 		require.NotEqual(t, "reply", l.Kind)
 	}
 }
 
+// Every step that a trace can record must refer to an existing walk (a guided reading of the code) and to a
+// known layer.
 func TestEveryHopLeadsToAWalk(t *testing.T) {
 	for step, place := range steps {
 		id, _, _ := strings.Cut(place.walk, "#")

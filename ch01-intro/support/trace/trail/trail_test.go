@@ -53,10 +53,13 @@ func TestACallIsFollowedByAllItsIDs(t *testing.T) {
 		"m1 accepted", "m1 proposed", "m1 appended", "m1 replicated", "m2 received", "m3 received", "m2 saved",
 		"m1 stored", "m1 applied", "client returned",
 	}, steps)
+	// Call 8 is the other client's write, and there is no call 9.
 	require.Len(t, Follow(recorded, 8), 4)
 	require.Empty(t, Follow(recorded, 9))
 }
 
+// Print groups consecutive hops under a heading that names their member and goroutine, and shows the time
+// since the previous hop. No line may be wider than the page, in either language.
 func TestEachGoroutineIsAParagraph(t *testing.T) {
 	hops := []hop.Hop{
 		{
@@ -88,6 +91,7 @@ m2  goroutine a.run
 	}
 }
 
+// The table steps must have exactly one entry for each Step constant that is declared in hop.go.
 func TestEveryStepIsExplained(t *testing.T) {
 	file, err := parser.ParseFile(token.NewFileSet(), "../../../hop/hop.go", nil, 0)
 	require.NoError(t, err)
@@ -103,6 +107,8 @@ func TestEveryStepIsExplained(t *testing.T) {
 	require.Len(t, steps, declared)
 }
 
+// The recorder is opened with room for two hops, so the third is dropped. It must also ignore hops from
+// before Open and after end, and must note the goroutine, function and file that each hop comes from.
 func TestARecorderKeepsABoundedNumberOfHopsWhileItIsOpen(t *testing.T) {
 	r := &Recorder{Member: "m1"}
 	hook := hop.Hook(r.Hook)
