@@ -70,6 +70,8 @@ func ExampleChanger() {
 	// leave → voters=(2 4 5 6) learners=(1) <nil>
 }
 
+// In each row, before lists the steps that build the cluster, separated by "|", and step must then fail with
+// the error want. In a step, v adds a voter, l adds a learner and r removes a member.
 func TestChangesThatCannotBeMade(t *testing.T) {
 	for _, row := range []struct{ name, before, step, want string }{
 		{"two voters at once", "v1", "v2 v3", "changing several voters at once requires a joint configuration"},
@@ -93,11 +95,15 @@ func TestChangesThatCannotBeMade(t *testing.T) {
 		require.EqualError(t, c.change(row.step), row.want, row.name)
 		require.Equal(t, before, c.Tracker.Config.String(), "%s: a refused change changes nothing", row.name)
 	}
+
+	// A change of an unknown type is refused too.
 	c := newCluster(t, "v1")
 	_, _, err := c.Simple(pb.ConfChangeSingle{Type: 17, NodeID: 2})
 	require.EqualError(t, err, "unknown type of configuration change: 17")
 }
 
+// The configuration stays the same if a change removes an unknown node (r9), updates a node (u1), or adds an
+// existing voter (v1). It also stays the same for node ID 0, which an application uses to refuse a change.
 func TestChangesThatChangeNothing(t *testing.T) {
 	for _, step := range []string{"r9", "u1", "v1"} {
 		c := newCluster(t, "v1", "l2")
@@ -181,6 +187,8 @@ func requireQuorumsMeet(t *testing.T, a, b tracker.Config, at string) {
 
 func ids(m tracker.ProgressMap) []uint64 { return slices.Sorted(maps.Keys(m)) }
 
+// Each key is a part of the expected error. C1 forbids a node to be both voter and learner, C2 requires
+// LearnersNext to be outgoing voters, and C3 allows AutoLeave only in a joint configuration.
 func TestSnapshotsWithImpossibleMembersAreRefused(t *testing.T) {
 	for want, cs := range map[string]pb.ConfState{
 		"invariant C1": {Voters: []uint64{1}, Learners: []uint64{1}},

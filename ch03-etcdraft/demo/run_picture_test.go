@@ -11,6 +11,8 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
+// The picture has a frame for each Ready that passes through the node's channel readyc. Each expected line
+// shows the contents of that Ready, the proposals in the log by index, and the commit index.
 func TestTheDrawnReadiesMatchTheNodes(t *testing.T) {
 	var picture lang.Picture
 	require.NoError(t, playCalls(lang.Story{Out: io.Discard, Picture: &picture}))
@@ -36,5 +38,7 @@ func TestTheDrawnMessagesDoNotDependOnTheScheduler(t *testing.T) {
 	require.NoError(t, playHTTP(lang.Story{Out: io.Discard, Picture: &first}))
 	require.NoError(t, playHTTP(lang.Story{Out: io.Discard, Picture: &second}))
 	require.Equal(t, first, second)
+
+	// Two pictures without messages would be equal too, so check for one message that must be drawn.
 	require.Contains(t, string(first.Frames[3].State), `"MsgReadIndexResp":{"S1 S3":true}`)
 }

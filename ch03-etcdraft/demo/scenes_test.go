@@ -9,6 +9,8 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
+// A scene checks its own claims, and Play returns an error if one is false. Each scene must pass those
+// checks, and must print the same text when it is played again.
 func TestEachSceneHoldsAndPrintsTheSameTwice(t *testing.T) {
 	for _, scene := range Scenes {
 		if scene.Tool != nil {

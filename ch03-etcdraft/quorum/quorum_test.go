@@ -105,6 +105,7 @@ func TestCommittedIndexMatchesItsDefinition(t *testing.T) {
 		}
 		require.Equal(t, committedByDefinition(c, h), c.CommittedIndex(h), "seed %d: %v hold %v", seed, c, h)
 
+		// A joint configuration commits the lower of the indexes that its two sets of voters commit.
 		other := voters(2, 3, 20)
 		h[20] = Index(rnd.IntN(20))
 		joint := JointConfig{c, other}
@@ -116,6 +117,8 @@ func TestCommittedIndexMatchesItsDefinition(t *testing.T) {
 	}
 }
 
+// A configuration without voters objects to nothing, so every index is committed and every vote is won. The
+// test also checks how such a configuration and an unknown VoteResult are printed.
 func TestCommittedIndexWithoutVotersIsInfinite(t *testing.T) {
 	require.Equal(t, "∞", JointConfig{}.CommittedIndex(ackedIndexes{}).String())
 	require.Equal(t, "VoteWon VoteResult(9)", fmt.Sprint(JointConfig{}.VoteResult(nil), VoteResult(9)))

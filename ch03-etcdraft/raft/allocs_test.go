@@ -45,6 +45,8 @@ func TestAProposalAllocatesLittleAtTheLeader(t *testing.T) {
 	}
 	propose()
 	require.LessOrEqual(t, testing.AllocsPerRun(1000, propose), 6.0)
+
+	// There was one call above, and AllocsPerRun makes one warm-up call before its 1,000.
 	require.Equal(t, 1002, c.committed, "each was committed")
 	require.Equal(t, raft.StateLeader, leader.BasicStatus().RaftState)
 }

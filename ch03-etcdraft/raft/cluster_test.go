@@ -126,6 +126,7 @@ func (c *cluster) take(which func(pb.Message) bool) (taken []pb.Message) {
 	return taken
 }
 
+// tick advances the clock of each of the given members by the given number of ticks.
 func (c *cluster) tick(ticks int, ids ...uint64) {
 	for range ticks {
 		for _, id := range ids {
@@ -154,11 +155,14 @@ func (c *cluster) propose(id uint64, data ...string) {
 	}
 }
 
+// change proposes a configuration change at a member. For example, "v4 l5 r3" adds voter 4, adds learner 5
+// and removes member 3.
 func (c *cluster) change(id uint64, words string) {
 	c.t.Helper()
 	require.NoError(c.t, c.node(id).ProposeConfChange(changes(c.t, words)))
 }
 
+// requireApplied checks that a member has applied exactly the given proposals, or none if want is empty.
 func (c *cluster) requireApplied(id uint64, want ...string) {
 	c.t.Helper()
 	require.Equal(c.t, want, c.members[id].applied, "applied by %d", id)
@@ -235,9 +239,13 @@ func TestAFollowerGetsASnapshotAfterALongOutage(t *testing.T) {
 	c.settle()
 	c.tick(1, 1)
 	c.settle()
+
+	// Member 3 got "a", "b" and "c" in the snapshot, so "d" is the only proposal that it applies.
 	c.requireApplied(3, "d")
 }
 
+// Member 2 has missed an entry, so the leader must bring it up to date before handing over. The leader
+// refuses proposals during the transfer.
 func TestTransferGoesToAMemberThatIsUpToDate(t *testing.T) {
 	c := newTestCluster(t, 3, func(c *Config) { c.CheckQuorum = true })
 	c.elect(1)
@@ -263,6 +271,8 @@ func TestAFailedTransferEndsAfterAnElectionTimeout(t *testing.T) {
 		c.settle()
 	}
 	require.Equal(t, None, c.node(1).BasicStatus().LeadTransferee)
+
+	// The leader accepts proposals again. Otherwise propose would fail the test.
 	c.propose(1, "continues")
 }
 
@@ -278,12 +288,16 @@ func TestJointChangeReplacesTwoOfThree(t *testing.T) {
 	}
 	require.Equal(t, "voters=(1 4 5)", c.raft(1).prs.Config.String(), "raft ends the joint configuration by itself")
 	require.Equal(t, "voters=(1 4 5)", c.raft(4).prs.Config.String())
+
+	// The new voters must be able to commit without the two that were removed.
 	c.isolated[2], c.isolated[3] = true, true
 	c.propose(1, "a")
 	c.settle()
 	c.requireApplied(1, "a")
 }
 
+// A leader that has removed itself stays the leader, unless StepDownOnRemoval is set. In both cases it
+// refuses new proposals.
 func TestARemovedLeaderLeadsUntilItIsReplaced(t *testing.T) {
 	for _, stepDown := range []bool{false, true} {
 		c := newTestCluster(t, 3, func(c *Config) { c.StepDownOnRemoval = stepDown })
@@ -389,6 +403,8 @@ func TestALeaseEndsBeforeAnotherNodeCanBeElected(t *testing.T) {
 	c.tick(1, 1)
 	c.settle()
 	c.isolated[1] = true
+
+	// Find the last tick at which the isolated leader still answers a read.
 	answered := 0
 	for tick := range 25 {
 		c.reads[1] = nil
@@ -438,7 +454,8 @@ func TestNoOtherLeaderIsElectedWhileALeaseHolds(t *testing.T) {
 	}
 }
 
-// With pre-vote, a member that was cut off does not depose the leader when it is connected again.
+// With pre-vote, a member that was cut off does not depose the leader when it is connected again. Without
+// pre-vote, the same steps raise the term.
 func TestPreVoteKeepsTheTerm(t *testing.T) {
 	for _, preVote := range []bool{true, false} {
 		c := newTestCluster(t, 3, func(c *Config) { c.PreVote, c.CheckQuorum = preVote, preVote })
@@ -482,6 +499,8 @@ func TestAResponseEndsProbing(t *testing.T) {
 	c.elect(1)
 	c.propose(1, "a", "b")
 	c.settle()
+
+	// sent makes three proposals, and returns how many append messages the leader sends to member 3.
 	sent := func() int {
 		c.propose(1, "x", "y", "z")
 		c.handleReady()

@@ -12,6 +12,8 @@ import (
 // A change that could not be applied is refused before it reaches the log, and an empty entry takes its
 // place.
 func TestImpossibleConfChangesBecomeEmptyEntries(t *testing.T) {
+	// The first two changes would leave no voter. The empty change asks to leave a joint configuration, but
+	// there is none.
 	for _, change := range []string{"r1", "l1", ""} {
 		m := startMember(t)
 		require.NoError(t, m.rn.ProposeConfChange(changes(t, change)))
@@ -19,6 +21,8 @@ func TestImpossibleConfChangesBecomeEmptyEntries(t *testing.T) {
 		require.Equal(t, []pb.Entry{{Term: 2, Index: 3}}, rd.Entries, "change %q", change)
 	}
 	m := startMember(t)
+
+	// A change that cannot be decoded must not affect the other entry in the same proposal.
 	garbage := pb.Entry{Type: pb.EntryConfChange, Data: []byte("\xff\xff")}
 	require.NoError(t, m.rn.Step(pb.Message{Type: pb.MsgProp, Entries: []pb.Entry{garbage, {Data: []byte("x")}}}))
 	m.settle()
@@ -42,6 +46,8 @@ func TestAConfChangeRefusedByTheApplicationIsANoOp(t *testing.T) {
 	require.Equal(t, pb.ConfState{Voters: []uint64{1}}, *cs)
 }
 
+// Each version of a change is encoded with its own entry type, and both decode to a ConfChangeV2. If an entry
+// cannot be decoded, the error names its type and index.
 func TestEachConfChangeVersionHasItsEntryType(t *testing.T) {
 	v1 := pb.ConfChange{ID: 7, Type: pb.ConfChangeAddLearnerNode, NodeID: 2, Context: []byte("c")}
 	for _, row := range []struct {
@@ -59,6 +65,8 @@ func TestEachConfChangeVersionHasItsEntryType(t *testing.T) {
 	require.True(t, strings.HasPrefix(err.Error(), "decode the EntryConfChangeV2 at index 4: "), err)
 }
 
+// Raft normally replaces a second change with an empty entry while the first has not been applied. With
+// DisableConfChangeValidation, it appends the second change as it is.
 func TestAnApplicationCanValidateConfChangesItself(t *testing.T) {
 	for _, byItself := range []bool{false, true} {
 		m := startMember(t, func(c *Config) { c.DisableConfChangeValidation = byItself })

@@ -31,6 +31,8 @@ func TestConfigRefusesWithExactTexts(t *testing.T) {
 	}
 }
 
+// MaxCommittedSizePerReady defaults to MaxSizePerMsg, the uncommitted entries are unlimited by default, and
+// there is a default logger. NewRawNode must fill in these defaults on a copy of the caller's Config.
 func TestConfigDefaults(t *testing.T) {
 	c := Config{
 		ID:              1,
@@ -93,6 +95,8 @@ func TestStartRefusesABadStorage(t *testing.T) {
 	}
 }
 
+// The storage has a snapshot at index 3, followed by entries 4 and 5. In each row, app is Config.Applied, and
+// text is a part of the expected panic.
 func TestStartRefusesAnImpossibleState(t *testing.T) {
 	for _, row := range []struct {
 		name string

@@ -59,6 +59,8 @@ S1 → S2 MsgHeartbeat Term:1
 	} {
 		require.Equal(t, row.want, row.got)
 	}
+
+	// A configuration change that cannot be decoded is described by the decoding error.
 	require.Contains(t, DescribeEntry(pb.Entry{Type: pb.EntryConfChange, Data: []byte("\xff")}), "decode")
 }
 
@@ -70,6 +72,7 @@ func TestStatusJSON(t *testing.T) {
 		`"progress":{"8e9e05c52164694d":{"match":2,"next":3,"state":"StateReplicate"}},"leadtransferee":"0"}`,
 		m.rn.Status().String())
 
+	// A follower's status must have an empty progress object.
 	m.crash()
 	m.settle() // it knows its members again, but is not the leader
 	var fields map[string]any
@@ -91,6 +94,8 @@ func TestStateNames(t *testing.T) {
 	}
 }
 
+// The logger drops messages below its level and formats the others. Panicf must panic with the formatted
+// message, even on a logger that discards its output.
 func TestSlogLogger(t *testing.T) {
 	var buf bytes.Buffer
 	l := NewSlogLogger(slog.New(slog.NewTextHandler(&buf, &slog.HandlerOptions{Level: slog.LevelWarn})))

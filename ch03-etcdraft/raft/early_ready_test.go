@@ -53,6 +53,8 @@ func (c *cluster) settleWhileWriting(writing ...uint64) {
 	}
 }
 
+// While the leader's disk is busy, the two followers form a quorum. They apply the entries, and confirm a
+// read for the leader. The leader itself applies nothing until its write has finished.
 func TestFollowersCommitWhileTheLeaderWrites(t *testing.T) {
 	c := newTestCluster(t, 3)
 	c.elect(1)
@@ -71,6 +73,8 @@ func TestFollowersCommitWhileTheLeaderWrites(t *testing.T) {
 	c.requireApplied(1, "a", "b")
 }
 
+// The only reachable follower is busy with a write for three election timeouts. Its responses to heartbeats
+// still confirm a read, but nothing is committed until the write has finished.
 func TestAFollowerRespondsToHeartbeatsWhileWriting(t *testing.T) {
 	c := newTestCluster(t, 3)
 	c.elect(1)
@@ -103,6 +107,8 @@ func TestASingleVoterSendsNothingWhileItWrites(t *testing.T) {
 	c.handleMembers(1)
 	c.network = nil
 	c.propose(1, "a")
+
+	// Taking a Ready without calling Advance leaves the member in the middle of a write.
 	c.node(1).Ready()
 	c.propose(1, "b")
 	c.tick(1, 1)
@@ -130,8 +136,8 @@ func TestAMembershipChangeWaitsForTheVoteThatCommitsIt(t *testing.T) {
 	require.Empty(t, m.rn.EarlyReady().Messages, "P1: no message has a term that is not saved yet")
 }
 
-// A leader whose disk is stuck cannot acknowledge any writes, so a member with a working disk should
-// take over.
+// A leader whose disk is stuck cannot acknowledge any writes, so a member with a working disk should take
+// over. If all disks are stuck, no member can take over, so the leader stays.
 func TestALeaderWhoseDiskIsStuckStepsDown(t *testing.T) {
 	for _, row := range []struct {
 		name   string
@@ -224,6 +230,8 @@ func TestAFollowerThatIsWritingIsSentASnapshotOnlyOnce(t *testing.T) {
 	require.Equal(t, 1, snapshots)
 	c.propose(1, "e")
 	c.settle()
+
+	// Member 3 got "b", "c" and "d" in the snapshot, so it does not apply them as entries.
 	c.requireApplied(3, "a", "e")
 }
 
@@ -254,7 +262,8 @@ func TestTheElectionTimeoutGrowsWhenVotesAreSlow(t *testing.T) {
 	}
 }
 
-// The candidate's disk is fast, but the voter's disk takes longer than an election timeout.
+// The candidate's disk is fast, but the voter's disk takes longer than an election timeout, so the vote
+// arrives one term late. The candidate then triples its timeout, for the current term only.
 func TestALateVoteLengthensTheNextElection(t *testing.T) {
 	c := newTestCluster(t, 3)
 	for range 2 {

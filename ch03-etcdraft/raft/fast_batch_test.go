@@ -64,6 +64,7 @@ func (b *batcher) receive(m pb.Message) {
 	synctest.Wait()
 }
 
+// acknowledge tells the leader that the member with the ID from has stored the log up to index.
 func (b *batcher) acknowledge(from, index uint64) {
 	b.receive(pb.Message{Type: pb.MsgAppResp, From: from, Term: 2, Index: index})
 }
@@ -77,6 +78,7 @@ func (b *batcher) propose(n, bytes int) {
 	}
 }
 
+// takeSent returns the number of entries in each message that was sent to node 2 since the last call.
 func (b *batcher) takeSent() (sent []int) {
 	synctest.Wait()
 	b.mu.Lock()
@@ -92,6 +94,8 @@ func (b *batcher) makeBusy() {
 	require.Equal(b.t, []int{busyEntries}, b.takeSent())
 }
 
+// An idle leader sends each proposal immediately, in a message of its own. After a large batch, the leader
+// counts as busy and holds proposals back. After busyBatches small batches, it is idle again.
 func TestProposalsWaitOnlyWhileTheLeaderIsBusy(t *testing.T) {
 	inBatcher(t, func(b *batcher) {
 		b.propose(3, 1)
@@ -108,6 +112,8 @@ func TestProposalsWaitOnlyWhileTheLeaderIsBusy(t *testing.T) {
 	})
 }
 
+// The previous batch ends at index 12. Two local proposals and a forwarded one are held back until node 2
+// acknowledges that index, and are then sent in one message.
 func TestABatchWaitsUntilTheLastOneIsCommitted(t *testing.T) {
 	inBatcher(t, func(b *batcher) {
 		b.makeBusy()
@@ -119,6 +125,8 @@ func TestABatchWaitsUntilTheLastOneIsCommitted(t *testing.T) {
 	})
 }
 
+// The previous batch, entries 5 to 12, is committed with the help of node 2. Node 3 lacks only that batch, so
+// the leader holds the next one back until node 3 has acknowledged index 12 as well.
 func TestABatchWaitsForAMemberThatKeepsUp(t *testing.T) {
 	inBatcher(t, func(b *batcher) {
 		b.makeBusy()
@@ -131,6 +139,8 @@ func TestABatchWaitsForAMemberThatKeepsUp(t *testing.T) {
 	})
 }
 
+// No follower responds. A batch must still be sent MaxBatchDelay after its first proposal, and a second
+// proposal must not restart that timer.
 func TestABatchWaitsOnlyForItsDelay(t *testing.T) {
 	inBatcher(t, func(b *batcher) {
 		b.makeBusy()
@@ -145,6 +155,8 @@ func TestABatchWaitsOnlyForItsDelay(t *testing.T) {
 	})
 }
 
+// Nodes 2 and 3 become learners, which leaves the leader as the only voter. Although it is busy, it must send
+// each proposal immediately.
 func TestASingleVoterDoesNotWait(t *testing.T) {
 	inBatcher(t, func(b *batcher) {
 		for _, id := range []uint64{2, 3} {
@@ -159,11 +171,15 @@ func TestASingleVoterDoesNotWait(t *testing.T) {
 func TestAFullBatchDoesNotWait(t *testing.T) {
 	inBatcher(t, func(b *batcher) {
 		b.makeBusy()
+
+		// Two proposals of 500 bytes reach MaxSizePerMsg, which is 1,000.
 		b.propose(2, 500)
 		require.NotEmpty(b.t, b.takeSent())
 	})
 }
 
+// Two proposals are waiting in a batch when a third one arrives that is bound to the past term 1. The third
+// is dropped, and the first two are sent.
 func TestARefusedProposalDoesNotFailItsBatch(t *testing.T) {
 	inBatcher(t, func(b *batcher) {
 		b.makeBusy()
@@ -173,6 +189,8 @@ func TestARefusedProposalDoesNotFailItsBatch(t *testing.T) {
 	})
 }
 
+// Three proposals are waiting in a batch when a heartbeat from term 3 makes node 1 a follower of node 2. Node
+// 1 must forward all three in one message.
 func TestAFollowerForwardsABatchInOneMessage(t *testing.T) {
 	inBatcher(t, func(b *batcher) {
 		b.makeBusy()
@@ -195,7 +213,8 @@ func TestEveryProposalInADroppedBatchGetsTheError(t *testing.T) {
 	})
 }
 
-// Batching does not change which proposals fit below MaxUncommittedEntriesSize.
+// Batching does not change which proposals fit below MaxUncommittedEntriesSize. With a limit of 100 bytes,
+// only the proposal of 200 bytes is dropped.
 func TestEachProposalOfABatchIsCheckedSeparately(t *testing.T) {
 	for _, uncommitted := range []int{0, 10} {
 		inLimitedBatcher(t, 100, func(b *batcher) {
@@ -215,7 +234,8 @@ func TestEachProposalOfABatchIsCheckedSeparately(t *testing.T) {
 	}
 }
 
-// A follower forwards the proposals of several clients in one message.
+// A follower forwards the proposals of several clients in one message. Here 50 of the allowed 100 bytes are
+// in use, so the leader must drop the proposal of 60 bytes and still accept the small one.
 func TestEachForwardedProposalIsCheckedSeparately(t *testing.T) {
 	inLimitedBatcher(t, 100, func(b *batcher) {
 		b.propose(1, 50)

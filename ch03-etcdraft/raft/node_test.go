@@ -155,6 +155,8 @@ func TestNodeProposeInTerm(t *testing.T) {
 	})
 }
 
+// The first proposal uses up the limit of five uncommitted bytes, so raft drops the second one. Propose must
+// return that error from the node's goroutine to its caller.
 func TestNodeProposeReturnsTheOutcomeOfTheStep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := testConfig(NewMemoryStorage())
@@ -212,6 +214,8 @@ func TestNodeOffersOneReadyAtATime(t *testing.T) {
 	})
 }
 
+// The node's loop may offer a Ready and then handle another request before the application has received the
+// Ready. The two vote requests must still be in the Ready that the application finally gets.
 func TestNodeKeepsMessagesUntilTheirReadyIsTaken(t *testing.T) {
 	n := RestartNode(testConfig(storageOf(1, 1, []uint64{1, 2, 3}, nil)))
 	defer n.Stop()
@@ -239,6 +243,8 @@ func TestNodeChangesMembers(t *testing.T) {
 	})
 }
 
+// Node 9 is not a member. The node must ignore local message types and responses that come from node 9, as
+// well as reports about node 9 and a leadership transfer to it.
 func TestNodeIgnoresWhatPeersMustNotSend(t *testing.T) {
 	inBubble(t, func(t *testing.T, s *server) {
 		before := s.Status()
@@ -284,6 +290,8 @@ func TestNodeStopUnblocksEveryCall(t *testing.T) {
 		require.ErrorIs(t, n.Step(ctx, pb.Message{Type: pb.MsgApp}), ErrStopped)
 		require.ErrorIs(t, n.ReadIndex(ctx, nil), ErrStopped)
 		require.Equal(t, Status{}, n.Status())
+
+		// These calls return no error. If one of them blocked, synctest would report a deadlock.
 		n.Tick()
 		n.Advance()
 		n.ApplyConfChange(pb.ConfChange{})
@@ -293,6 +301,8 @@ func TestNodeStopUnblocksEveryCall(t *testing.T) {
 	})
 }
 
+// A node that restarts on the same storage delivers its committed entries again, and accepts new proposals.
+// StartNode is only for a new cluster, so it panics without peers and points the caller to RestartNode.
 func TestNodeRestart(t *testing.T) {
 	var storage *MemoryStorage
 	inBubble(t, func(t *testing.T, s *server) {
@@ -339,6 +349,8 @@ func TestNodeIsSafeForConcurrentUse(t *testing.T) {
 		require.NoError(t, s.Propose(t.Context(), []byte("last")))
 		synctest.Wait()
 		require.Equal(t, "last", s.applied[len(s.applied)-1])
+
+		// Each of the 8 goroutines made 90 proposals that were not canceled, and "last" is one more.
 		require.GreaterOrEqual(t, len(s.applied), 8*90+1)
 		require.Len(t, s.reads, 800)
 	})

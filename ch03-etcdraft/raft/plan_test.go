@@ -8,7 +8,8 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// Invariant P1: entries that are already on disk may be applied while the others are being written.
+// Invariant P1: entries that are already on disk may be applied while the others are being written. In each
+// row, now is the number of committed entries that may be applied before the save.
 func TestOnlyStoredEntriesAreAppliedBeforeTheSave(t *testing.T) {
 	committed := []pb.Entry{{Index: 3}, {Index: 4}, {Index: 5}}
 	for _, row := range []struct {
@@ -32,7 +33,9 @@ func TestOnlyStoredEntriesAreAppliedBeforeTheSave(t *testing.T) {
 	}
 }
 
-// This test checks invariant P2 for the messages in a series of Readies from one node.
+// Invariant P2 says that a promise, such as a vote or an acknowledgment, is saved before it is sent. A leader
+// whose term and vote are already saved may send first, and so may a response to a heartbeat. The steps are
+// successive Readies of one node, and now says whether their messages may be sent before the save.
 func TestOnlyALeaderSendsBeforeTheSave(t *testing.T) {
 	var p Planner
 	becomes := func(role StateType) *SoftState { return &SoftState{RaftState: role} }
@@ -74,6 +77,8 @@ func TestAPlanNamesTheLastConfChange(t *testing.T) {
 	committed := []pb.Entry{
 		{Index: 7, Type: pb.EntryConfChange}, {Index: 8}, {Index: 9, Type: pb.EntryConfChangeV2}, {Index: 10},
 	}
+
+	// Each round drops one more entry from the front. The index 0 means that no change is left.
 	for first, want := range []uint64{9, 9, 9, 0, 0} {
 		plan := new(Planner).Plan(Ready{CommittedEntries: committed[first:]})
 		require.Equal(t, want, plan.ConfChange, "R4: a change is applied before Advance; entries from %d on", 7+first)

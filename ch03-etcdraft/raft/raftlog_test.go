@@ -58,6 +58,8 @@ func TestRaftLogLimitLeavesNoGap(t *testing.T) {
 
 func TestRaftLogTerm(t *testing.T) {
 	l := halfStored(noLimit)
+
+	// The map gives the term of each index. Indexes 2 and 8 are outside the log, so their term is 0.
 	for i, want := range map[uint64]uint64{2: 0, 3: 1, 4: 1, 5: 1, 6: 2, 7: 2, 8: 0} {
 		got, err := l.term(i)
 		require.NoError(t, err)
@@ -67,6 +69,8 @@ func TestRaftLogTerm(t *testing.T) {
 	require.False(t, l.matchTerm(6, 1))
 }
 
+// nextEnts returns the entries that are committed but not applied. The log panics on an attempt to commit
+// beyond its end, to apply backward or beyond the commit index, or to replace a committed entry.
 func TestRaftLogTracksCommittedAndApplied(t *testing.T) {
 	l := halfStored(noLimit)
 	require.EqualValues(t, 3, l.applied, "the entries in the snapshot were applied")
@@ -113,6 +117,8 @@ func TestRaftLogRestore(t *testing.T) {
 	require.True(t, l.matchTerm(20, 4))
 }
 
+// The entries are so large that scan must read them in several chunks. It must visit them in order, and stop
+// at entry 4, where the callback returns false.
 func TestRaftLogScanReadsAllChunks(t *testing.T) {
 	big := make([]pb.Entry, 5)
 	for i := range big {

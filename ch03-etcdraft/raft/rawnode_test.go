@@ -8,6 +8,8 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
+// Bootstrap turns each peer into a committed configuration change, which the first Ready contains. It refuses
+// an empty list of peers, and a storage that already has a log.
 func TestBootstrapFirstReady(t *testing.T) {
 	rn := newTestRawNode(t, testConfig(NewMemoryStorage()))
 	require.EqualError(t, rn.Bootstrap(nil), "a new cluster needs at least one member")
@@ -28,6 +30,8 @@ func TestBootstrapFirstReady(t *testing.T) {
 		"the Storage already has a log, so this is not a new cluster")
 }
 
+// The storage has a snapshot at 3 and entries 4 and 5, of which 4 is committed. The first Ready contains only
+// entry 4, to be applied. If Config.Applied is already 4, there is nothing to apply.
 func TestRestartFirstReady(t *testing.T) {
 	s := storageOf(3, 1, []uint64{1}, ents(4, 1, 1))
 	require.NoError(t, s.SetHardState(pb.HardState{Term: 1, Commit: 4}))
@@ -66,6 +70,7 @@ func TestLearnerNeverCampaigns(t *testing.T) {
 	require.Equal(t, StateFollower, rn.BasicStatus().RaftState)
 }
 
+// Calls to Ready and Advance must alternate (invariant N1), so calling either of them twice in a row panics.
 func TestReadyMustBeAdvanced(t *testing.T) {
 	m := startMember(t)
 	m.propose("a")
@@ -82,6 +87,8 @@ func TestAdvanceChecksThatEntriesAreStored(t *testing.T) {
 		"invariant U2: Advance before the entries of the Ready, up to index 3, are in Storage, whose last index is 2")
 }
 
+// TickQuiesced counts toward the election timeout of ten ticks. After nine such ticks, one normal tick makes
+// the restarted single voter elect itself.
 func TestTickQuiesced(t *testing.T) {
 	m := startMember(t)
 	m.crash()
@@ -109,11 +116,13 @@ func TestNonMembersCannotDeposeALeaderWithCheckQuorum(t *testing.T) {
 	}
 }
 
+// Node 9, which is not a member, sends a message of each type with a huge term and an invalid entry. The
+// result of Step depends on the type, but the node's state must never change.
 func TestMalformedMessagesAreIgnored(t *testing.T) {
 	for typ := pb.MsgHup; typ <= pb.MsgPreVoteResp; typ++ {
 		m := startMember(t)
 		before := m.rn.BasicStatus()
-		// Entries after index 77 must have indexes above 77.
+		// The entry has index 0, which is invalid because it must follow the message's Index of 77.
 		err := m.rn.Step(pb.Message{
 			Type: typ, From: 9, To: 1, Term: 1 << 63, Index: 77, LogTerm: 98, Entries: []pb.Entry{{}},
 		})
@@ -172,6 +181,9 @@ func TestOnlyEntriesOfTheCurrentTermAreCounted(t *testing.T) {
 	r.becomeFollower(r.Term, None)
 	r.becomeCandidate()
 	r.becomeLeader()
+
+	// hold pretends that members 1 and 2 have the log up to index. The entry "old" is at committed+1, and the
+	// empty entry of the new term is at committed+2.
 	hold := func(index uint64) {
 		r.prs.Progress[1].Match, r.prs.Progress[2].Match = index, index
 		r.maybeCommit()

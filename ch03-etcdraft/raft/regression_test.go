@@ -113,8 +113,8 @@ func TestRegression_S13_SnapshotAndEntriesBeforeHardState(t *testing.T) {
 	})
 }
 
-// A crash may come after the entries are written and before the HardState is. Then the log has
-// entries of a later term than the HardState.
+// A crash may come after the entries are written and before the HardState is. Then the log has entries of a
+// later term than the HardState. The node must still restart, win an election and apply those entries.
 func TestCrashBetweenEntriesAndHardState(t *testing.T) {
 	m := startMember(t)
 	m.propose("a")
@@ -210,7 +210,8 @@ func TestRegression_R4_OneConfChangeAtATime(t *testing.T) {
 		"the next one is accepted once the first is applied")
 }
 
-// Regression R4: a new leader does not know whether its log has an unapplied change.
+// Regression R4: a new leader does not know whether its log has an unapplied change. It therefore treats the
+// last entry from before its election as a pending change. Only its own empty entry follows that one.
 func TestRegression_R4_NewLeaderWaitsForItsLog(t *testing.T) {
 	m := startMember(t)
 	m.crash()
@@ -260,6 +261,8 @@ func TestRegression_R9_RestartFromApplied(t *testing.T) {
 	m := startMember(t)
 	m.propose("a", "b", "c")
 	m.settle()
+
+	// Index 3 holds "a", because the first two entries add the member and begin its term.
 	m.c.Applied = 3
 	m.crash()
 	m.cursor = 3

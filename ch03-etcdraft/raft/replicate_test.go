@@ -44,11 +44,14 @@ func TestAnUnreachableMemberLearnsOfACommitAfterItsFirstResponse(t *testing.T) {
 	c.isolated[3] = false
 	c.propose(1, "c")
 	c.settle()
+
+	// The proposal "c" has index 5, and all three members know that it is committed without any tick.
 	require.Equal(t, []uint64{5, 5, 5}, c.committed())
 }
 
 // A message that carries nothing new still costs a packet and a response, so the leader sends no such
-// messages other than heartbeats.
+// messages other than heartbeats. The test tries this with several configuration changes, and counts the
+// append messages without entries.
 func TestAMemberIsSentEachCommitIndexOnce(t *testing.T) {
 	for _, change := range []string{"u2", "l4", "r3", "v4 r3"} {
 		c := newTestCluster(t, 3)
@@ -76,7 +79,7 @@ func TestAMemberIsSentEachCommitIndexOnce(t *testing.T) {
 func TestAnOlderSnapshotThatReachesTheLogIsEnough(t *testing.T) {
 	for _, row := range []struct {
 		name          string
-		arrives       uint64
+		arrives       uint64 // the index of the snapshot that the follower gets; the leader announces one at 8
 		kept          uint64 // the leader's log begins after this index
 		wantState     tracker.StateType
 		wantCommitted uint64

@@ -92,6 +92,9 @@ func TestMemoryStorageEntriesAfter(t *testing.T) {
 	require.ErrorIs(t, err, ErrCompacted)
 }
 
+// Each row appends ents to a storage that holds entries 4 and 5, whose terms are 4 and 5. The result want
+// begins with the dummy entry at index 3, which keeps the term of the last compacted entry. The arguments of
+// the function ents are the first index and then the term of each entry.
 func TestMemoryStorageAppend(t *testing.T) {
 	for _, row := range []struct {
 		name       string
@@ -117,6 +120,8 @@ func TestMemoryStorageAppend(t *testing.T) {
 	require.Panics(t, func() { _ = threeToFive(t).Append(ents(7, 5)) }, "a gap")
 }
 
+// CreateSnapshot records a snapshot and leaves the log as it is, whereas ApplySnapshot replaces the whole
+// log. Both refuse a snapshot that is not newer than the current one.
 func TestMemoryStorageSnapshots(t *testing.T) {
 	s := NewMemoryStorage()
 	require.NoError(t, s.Append(ents(1, 1, 2, 3, 4, 5)))
@@ -140,6 +145,8 @@ func TestMemoryStorageSnapshots(t *testing.T) {
 	require.Equal(t, []pb.Entry{{Index: 9, Term: 7}}, s.ents, "the log starts again after the snapshot")
 }
 
+// The storage is already compacted at 3 and ends at 5. Compact refuses an index that is already compacted,
+// leaves only a dummy entry when it compacts everything, and panics beyond the last index.
 func TestMemoryStorageCompact(t *testing.T) {
 	s := threeToFive(t)
 	require.Equal(t, ErrCompacted, s.Compact(2))

@@ -22,6 +22,8 @@ func TestUnstableWorkedExample(t *testing.T) {
 	require.Equal(t, ents(6, 1, 1, 1), handedOut, "U4: entries that were handed out do not change")
 }
 
+// Each row appends ents to the unstable entries 5 to 7 of term 1. The new entries replace everything from
+// their first index on. An append that would leave a gap panics.
 func TestUnstableReplacesFromTheFirstIndexOn(t *testing.T) {
 	for _, row := range []struct {
 		name       string
@@ -48,6 +50,8 @@ func TestUnstableReplacesFromTheFirstIndexOn(t *testing.T) {
 		"invariant U1: append at index 7 leaves a gap after 4")
 }
 
+// The unstable entries are 5 and 6 of term 1. stableTo drops the entries up to the given index, but only if
+// an unstable entry has exactly that index and term.
 func TestUnstableStableTo(t *testing.T) {
 	for _, row := range []struct {
 		name        string
@@ -71,6 +75,8 @@ func TestUnstableStableTo(t *testing.T) {
 	}
 }
 
+// A restored snapshot replaces the unstable entries, and provides the first index, the last index and the
+// last term. The snapshot is kept until stableSnapTo confirms that this very snapshot has been written.
 func TestUnstableSnapshot(t *testing.T) {
 	u := newUnstable(5, DiscardLogger())
 	u.truncateAndAppend(ents(5, 1, 1))

@@ -37,6 +37,8 @@ type member struct {
 	paused  bool
 }
 
+// newCluster starts a member for each of the IDs. For example, newCluster(t, 1, 1, 2, 3) starts three members
+// and uses the seed 1.
 func newCluster(t testing.TB, seed uint64, ids ...uint64) *cluster {
 	c := &cluster{
 		t: t, rng: rand.New(rand.NewPCG(seed, 33)), members: map[uint64]*member{}, cut: map[[2]uint64]bool{},
@@ -296,6 +298,7 @@ func (r *reply) requireValue(t testing.TB, value, why string) {
 	require.Equal(t, value, r.Value, why)
 }
 
+// requireNone checks that the reply has not arrived yet.
 func (r *reply) requireNone(t testing.TB, why string) {
 	t.Helper()
 	require.False(t, r.done, "there is an answer (%q, %v) already: %s", r.Value, r.err, why)

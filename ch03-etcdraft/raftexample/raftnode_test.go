@@ -40,6 +40,8 @@ func TestAnyMemberAcceptsRequests(t *testing.T) {
 	get.requireValue(t, "1", "a read on any member includes acknowledged writes")
 }
 
+// A call of swap names the key, the expected value and the new value. The reply holds the value that the key
+// had before, whether the swap succeeded or was refused.
 func TestCompareAndSwap(t *testing.T) {
 	c := newCluster(t, 1, 1)
 	m := c.members[1]
@@ -82,6 +84,8 @@ func TestRequestsTimeOut(t *testing.T) {
 	m.tickTimes(1)
 	require.ErrorIs(t, put.err, ErrTimeout)
 	require.ErrorIs(t, get.err, ErrTimeout)
+
+	// The member must also forget both requests, so all its lists of reads must be empty.
 	require.Empty(t, m.proposals)
 	noReads := reads{
 		leadership:  m.reads.leadership,
@@ -154,6 +158,8 @@ func TestAReadWaitsUntilItsIndexIsApplied(t *testing.T) {
 	appends := func(m pb.Message) bool { return m.To == 3 && m.Type == pb.MsgApp }
 
 	put := c.members[1].put("a", "1")
+
+	// Hold back all append messages to the follower, so that the write is committed without it.
 	late := c.take(appends)
 	for !put.done {
 		require.NotEmpty(t, c.network)
@@ -200,6 +206,8 @@ func TestALaggingMemberCatchesUpBySnapshot(t *testing.T) {
 	require.Equal(t, "1", lagging.kvstore.kvStore["a"])
 }
 
+// Member 4 joins as a learner, catches up and is promoted, and then member 3 is removed. The ID of member 3
+// cannot be added again, and its messages are refused. The list of members survives a restart.
 func TestMembersAreAddedAndRemoved(t *testing.T) {
 	c := newCluster(t, 1, 1, 2, 3).withSmallLimits()
 	leader := c.members[1]
@@ -252,6 +260,7 @@ func TestTheLastMemberCannotBeRemoved(t *testing.T) {
 	require.ErrorIs(t, c.members[1].change(pb.ConfChangeRemoveNode, 1).err, ErrLastMember)
 }
 
+// Member 1 receives a message that is addressed to member 3.
 func TestMixedUpAddressesAreReported(t *testing.T) {
 	c := newCluster(t, 1, 1, 2, 3)
 	require.ErrorContains(t, c.members[1].process(pb.Message{Type: pb.MsgHeartbeat, From: 2, To: 3, Term: 9}),

@@ -147,6 +147,9 @@ func TestRegression_S13_NothingAcknowledgedIsLost(t *testing.T) {
 		})
 	}
 	require.Len(t, acknowledged, 40)
+
+	// Restart from each prefix of the log. The values only grow, so the value found must be at least the last
+	// one that was acknowledged within that prefix.
 	records, last := m.disk.records, ""
 	for n := range len(records) + 1 {
 		if value, ok := acknowledged[n]; ok {

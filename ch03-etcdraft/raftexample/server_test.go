@@ -156,6 +156,8 @@ func (s *servers) http(id uint64, method, path, body string) (int, string) {
 	return w.Code, w.Body.String()
 }
 
+// requireHTTP sends a request to member id, and checks that the response has the given status code and that
+// its body contains text.
 func (s *servers) requireHTTP(code int, text string, id uint64, method, path, body string) {
 	s.t.Helper()
 	gotCode, gotText := s.http(id, method, path, body)
@@ -163,6 +165,8 @@ func (s *servers) requireHTTP(code int, text string, id uint64, method, path, bo
 	require.Contains(s.t, gotText, text)
 }
 
+// The test walks through the HTTP API for keys and then for members. Each line gives the expected status and
+// a part of the expected body, followed by the member to ask, the method, the path and the request's body.
 func TestHTTP(t *testing.T) {
 	inVirtualTime(t, func(s *servers) {
 		s.requireHTTP(404, "no such key", 1, "GET", "/kv/a", "")
@@ -183,6 +187,8 @@ func TestHTTP(t *testing.T) {
 	})
 }
 
+// The leader removes itself, and from then on responds with 410 Gone. The other two members keep serving
+// requests, and refuse to add the removed ID again.
 func TestHTTPARemovedMemberRespondsWithGone(t *testing.T) {
 	inVirtualTime(t, func(s *servers) {
 		out := s.waitForLeader()
@@ -195,6 +201,8 @@ func TestHTTPARemovedMemberRespondsWithGone(t *testing.T) {
 	})
 }
 
+// The status 504 means that the outcome is unknown, as when an isolated leader has accepted a write but
+// cannot commit it. The status 503 means that the request was refused and had no effect.
 func TestHTTPStatusSaysWhetherAWriteMayHaveHappened(t *testing.T) {
 	inVirtualTime(t, func(s *servers) {
 		lead := s.waitForLeader()
@@ -357,6 +365,7 @@ func TestHTTPTransport(t *testing.T) {
 	require.NoError(t, err)
 	require.Greater(t, status.Snapshot, uint64(20))
 
+	// The transport must also refuse a body that is not a raft message.
 	resp, err := http.Post(peers[1]+raftPath, "", strings.NewReader("garbage"))
 	require.NoError(t, err)
 	text, _ := io.ReadAll(resp.Body)

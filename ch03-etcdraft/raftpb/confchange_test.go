@@ -8,6 +8,8 @@ import (
 	"insideetcd/ch03-etcdraft/raftpb"
 )
 
+// The text form of a list of changes is parsed and printed again. Blank text means no changes, and malformed
+// words are errors, including an ID that overflows 64 bits.
 func TestConfChangesAsText(t *testing.T) {
 	changes, err := raftpb.ConfChangesFromString(" v1 l2\tr3 u4 ")
 	require.NoError(t, err)
@@ -29,6 +31,8 @@ func TestConfChangesAsText(t *testing.T) {
 	}
 }
 
+// The three booleans say whether the change enters a joint configuration, whether that configuration ends
+// automatically, and whether the change leaves one. The second is checked only if the first is true.
 func TestWhenAChangeIsJoint(t *testing.T) {
 	one, two := make([]raftpb.ConfChangeSingle, 1), make([]raftpb.ConfChangeSingle, 2)
 	for _, c := range []struct {
@@ -82,6 +86,7 @@ func TestMarshalConfChangeKeepsTheVersion(t *testing.T) {
 		Changes: []raftpb.ConfChangeSingle{{Type: raftpb.ConfChangeRemoveNode, NodeID: 3}}, Context: []byte("c"),
 	}, v2)
 
+	// A nil change is encoded as an empty ConfChangeV2, which means leaving the joint configuration.
 	typ, data, err = raftpb.MarshalConfChange(nil)
 	require.NoError(t, err)
 	require.Equal(t, raftpb.EntryConfChangeV2, typ)

@@ -71,6 +71,8 @@ message ConfChangeV2 {
 }
 `
 
+// Each call compares the two encodings of one message type, for random values and for the edge cases that it
+// lists. The number is the seed of the random values.
 func TestEncodingMatchesTheProtobufLibrary(t *testing.T) {
 	s := wiretest.Compile(t, layout)
 	empty := []byte{}

@@ -69,10 +69,13 @@ func TestGoldenBytes(t *testing.T) {
 
 func TestUnmarshalReplacesTheOldValue(t *testing.T) {
 	e := raftpb.Entry{Term: 9, Index: 9, Data: []byte("old")}
+
+	// These two bytes encode only a Term of 1, so Index and Data must be cleared.
 	require.NoError(t, e.Unmarshal([]byte{0x10, 1}))
 	require.Equal(t, raftpb.Entry{Term: 1}, e)
 }
 
+// The decoded fields share their memory with the input, so clearing the input must clear them too.
 func TestUnmarshalAliasedPointsIntoTheInput(t *testing.T) {
 	b := raftpb.Message{Entries: []raftpb.Entry{{Data: []byte("data")}}, Context: []byte("ctx")}.AppendTo(nil)
 	var m raftpb.Message

@@ -8,6 +8,7 @@ import (
 	"insideetcd/ch03-etcdraft/quorum"
 )
 
+// member returns the progress of a follower that is being probed, with a window of four messages.
 func member(match, next uint64) *Progress {
 	return &Progress{Match: match, Next: next, RecentActive: true, Inflights: NewInflights(4, 0)}
 }
@@ -46,6 +47,8 @@ func TestProgressStateTransitions(t *testing.T) {
 		"after the snapshot, the next entry is the one that follows it")
 }
 
+// The follower has acknowledged index 7. It then rejects the probe at index 8 with a hint of 2, but Next must
+// not fall below 8.
 func TestAProbeNeverGoesBelowWhatIsAcknowledged(t *testing.T) {
 	pr := member(7, 9)
 	require.True(t, pr.MaybeDecrTo(8, 2))
@@ -72,6 +75,8 @@ func TestRegression_R7_MatchStaysBelowNext(t *testing.T) {
 	}
 }
 
+// The test fills and empties a window of three messages 20 times, and the buffer must not grow. In each round
+// it also checks that adding to a full window panics, and that freeing messages does not affect a clone.
 func TestInflightsReusesItsRingBuffer(t *testing.T) {
 	in := NewInflights(3, 0)
 	for round := range uint64(20) {
@@ -102,6 +107,8 @@ func TestTheWindowIsBoundedInBytes(t *testing.T) {
 	require.False(t, in.Full())
 }
 
+// Members 1 to 3 are voters, and member 4 is a learner. The learner is listed with the members, but must not
+// count toward the commit index, the quorum of active members, or an election.
 func TestVotesAndQuorums(t *testing.T) {
 	p := MakeProgressTracker(8, 0)
 	set := func(ids ...uint64) quorum.MajorityConfig {

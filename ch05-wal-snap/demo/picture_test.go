@@ -28,11 +28,16 @@ func statesOf[State any](t *testing.T, play func(lang.Story) error) map[string]S
 	return states
 }
 
+// Two scenes damage a log at each byte, by zeroing the rest of the log or by flipping a bit. The test repeats
+// each damage, and checks that the drawn result of a restart agrees with Verify. A flipped bit may go
+// unnoticed only in the padding of a record.
 func TestDrawnVerdictsMatchVerifyAtEveryByte(t *testing.T) {
 	frames, intact := statesOf[logFrame](t, playTear), threeEntries()
 	for name, f := range statesOf[logFrame](t, playFlip) {
 		frames[name] = f
 	}
+
+	// The log has 208 bytes. Each of them is flipped, but zeroing skips the 64 bytes that Create has synced.
 	require.Len(t, frames, 208-64+208)
 	for name, f := range frames {
 		damaged := slices.Clone(intact)
@@ -56,6 +61,9 @@ func TestDrawnVerdictsMatchVerifyAtEveryByte(t *testing.T) {
 	}
 }
 
+// A frame's name says which step of which Save comes next. Its three numbers are the offsets up to which the
+// records are buffered, written and synced. The third Save changes only the commit index, so its record stays
+// in the buffer.
 func TestRecordsAreBufferedThenWrittenThenSynced(t *testing.T) {
 	frames := statesOf[logFrame](t, playAppend)
 	for name, want := range map[string][3]int{
@@ -67,6 +75,8 @@ func TestRecordsAreBufferedThenWrittenThenSynced(t *testing.T) {
 	}
 }
 
+// Found lists what a restart might find after a power failure. It must have several outcomes exactly when the
+// frame shows a file in wal/ whose name or content has not been synced.
 func TestRestartIsUncertainOnlyWhenDrawnAsUnsynced(t *testing.T) {
 	frames := statesOf[directory](t, playCreate)
 	require.Len(t, frames["rename wal.tmp"].Found, 2)
@@ -78,6 +88,8 @@ func TestRestartIsUncertainOnlyWhenDrawnAsUnsynced(t *testing.T) {
 	}
 }
 
+// The test compares the frames before and after the purge. The files that are gone must be exactly the
+// unlocked segments. Only a segment has Records.
 func TestThePurgeRemovesWhatIsDrawnWithoutALock(t *testing.T) {
 	frames := statesOf[directory](t, playFiles)
 	for i, f := range frames["released"].Files {
@@ -85,6 +97,8 @@ func TestThePurgeRemovesWhatIsDrawnWithoutALock(t *testing.T) {
 	}
 }
 
+// For three successive frames, the map gives each database file and the last index that was applied to it.
+// The member's own database is at index 4, and the one from the leader is at index 9.
 func TestTheLeadersDatabaseReplacesDBAndNotTheBackup(t *testing.T) {
 	frames := statesOf[directory](t, playFiles)
 	for name, want := range map[string]map[string]int{
@@ -102,6 +116,8 @@ func TestTheLeadersDatabaseReplacesDBAndNotTheBackup(t *testing.T) {
 	}
 }
 
+// Each drawn record shows the log as it is once that record has been read. Entry 2 of term 2, written "2/t2",
+// replaces entries 2 and 3 of term 1.
 func TestThePictureShowsTheLogAfterEachEntry(t *testing.T) {
 	logAfter := map[string][]string{}
 	for _, r := range statesOf[logFrame](t, playRead)["replaced"].Records {

@@ -32,6 +32,8 @@ func newDisk(t *testing.T) *disk {
 	return newDiskOn(t, nil, 5)
 }
 
+// newDiskOn creates a log on fsys, or on the real file system if fsys is nil. A purge leaves keep segments
+// and keep snapshots.
 func newDiskOn(t *testing.T, fsys fileutil.FS, keep uint) *disk {
 	d := &disk{T: t, dir: t.TempDir(), fs: fsys, keep: keep}
 	t.Cleanup(func() { d.log.Close() })
@@ -72,6 +74,8 @@ func (d *disk) load() (found Found, err error) {
 	return found, err
 }
 
+// save saves a HardState with the given term and commit index, and an entry of that term at each of the
+// indexes.
 func (d *disk) save(term, commit uint64, indexes ...uint64) {
 	var entries []raftpb.Entry
 	for _, i := range indexes {
@@ -161,6 +165,8 @@ func TestAMissingLogIsReported(t *testing.T) {
 	d := newDisk(t)
 	d.saveSnapshot(5, 100)
 	d.save(5, 100)
+
+	// First check that a normal restart removes the partial file of an interrupted snapshot.
 	leftover := filepath.Join(d.log.SnapDir(), "tmp.1.snap.part")
 	require.NoError(t, os.WriteFile(leftover, []byte("half"), 0o600))
 	d.restart()
@@ -187,6 +193,8 @@ func TestATornTailIsRepaired(t *testing.T) {
 	d.save(2, 1, 2) // the entry is the last record, because the HardState has not changed
 	d.log.Close()
 	last := d.lastRecord()
+
+	// Tear the last record by keeping only its first 12 bytes.
 	require.NoError(t, os.Truncate(last.File, last.Offset+12))
 	saved := d.restart()
 	require.EqualValues(t, 1, saved.HardState.Commit, "D2: nothing acknowledged was in the torn record")
@@ -294,6 +302,8 @@ func TestTheDatabaseShowsThatEntriesAreMissing(t *testing.T) {
 	require.NoError(t, os.Truncate(last.File, last.Offset+12))
 	require.ErrorIs(t, load(2), wal.ErrLostEntries, "D2: entry 2 was synced, so a crash cannot have torn it")
 	d.notRepaired()
+
+	// If the database has applied only entry 1, a crash may have torn entry 2, so Load repairs the log.
 	require.NoError(t, load(1))
 }
 

@@ -16,6 +16,7 @@ import (
 	"insideetcd/ch05-wal-snap/snap"
 )
 
+// at returns a snapshot with the given term and index.
 func at(term, index uint64) raftpb.Snapshot {
 	return raftpb.Snapshot{Data: []byte("pairs"), Metadata: raftpb.SnapshotMetadata{Index: index, Term: term}}
 }
@@ -30,7 +31,8 @@ func (d *disk) snapshots() (names []string) {
 	return names
 }
 
-// A member writes its own snapshot while it saves entries.
+// A member writes its own snapshot while it saves entries. A restart ignores the snapshot's file until
+// RecordSnapshot has recorded it in the log, and the entries that were saved in between are kept.
 func TestSavesContinueWhileASnapshotIsWritten(t *testing.T) {
 	d := newDisk(t)
 	d.save(2, 3, 1, 2, 3)
@@ -51,8 +53,9 @@ func TestSavesContinueWhileASnapshotIsWritten(t *testing.T) {
 }
 
 // While a member is still writing the file of its own snapshot, a snapshot arrives from the leader. The
-// member's own snapshot is therefore recorded between the record of the leader's snapshot and the
-// HardState that commits it. The test cuts the power at each later disk call.
+// member's own snapshot is therefore recorded between the record of the leader's snapshot and the HardState
+// that commits it. The test cuts the power at each later disk call. The log must always be readable
+// afterward, and must start from the leader's snapshot if the last Save succeeded.
 func TestALateSnapshotRecordDoesNotHideANewerSnapshot(t *testing.T) {
 	for calls := range 12 {
 		for seed := range uint64(20) {
@@ -124,7 +127,8 @@ func TestThePurgeKeepsTheValidSnapshot(t *testing.T) {
 	require.Equal(t, []string{snap.FileName(5, 100)}, d.snapshots())
 }
 
-// Two databases were received, and raft has not returned the snapshot of the first one yet.
+// Databases at indexes 100 and 200 have been received, but their snapshots have not been saved yet. The purge
+// must keep the first database until the snapshot at 200 is committed.
 func TestThePurgeKeepsNewerDatabases(t *testing.T) {
 	d := newDiskOn(t, nil, 1)
 	d.save(2, 1, 1)
@@ -146,6 +150,8 @@ func TestThePurgeKeepsNewerDatabases(t *testing.T) {
 		"the first database is obsolete, because a restart would use the second")
 }
 
+// Each round saves a snapshot, and the previous one must stay until PurgeInterval has passed. At the end, the
+// test removes the directory to check that KeepPurged returns the error of a failed purge.
 func TestThePurgeRunsEveryThirtySeconds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := newDiskOn(t, nil, 1)

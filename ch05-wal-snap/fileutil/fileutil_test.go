@@ -56,6 +56,8 @@ func TestLockBelongsToTheOpenFile(t *testing.T) {
 	require.NoError(t, second.Close())
 }
 
+// RenameLocked replaces the target and releases the lock, which it also does if the rename fails.
+// RemoveUnlocked refuses to remove a file while the file is locked.
 func TestALockedFileIsRenamed(t *testing.T) {
 	dir := t.TempDir()
 	from, to := filepath.Join(dir, "from"), filepath.Join(dir, "to")
@@ -101,6 +103,8 @@ func (w *watched) Rename(from, to string) error {
 	return w.FS.Rename(from, to)
 }
 
+// A file must still be locked at the moment when it is renamed or removed. Windows cannot do either to an
+// open file, so changeWhileOpen is false there and the lock is released first.
 func TestTheLockIsHeldUntilTheFileIsRemoved(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "f")
 	fs := &watched{FS: OS}
@@ -122,6 +126,8 @@ func TestPreallocateNeverShortensAFile(t *testing.T) {
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	require.NoError(t, err)
 	defer f.Close()
+
+	// The file has 7 bytes. In each row, want is the requested length and size is the resulting one.
 	for _, row := range []struct{ want, size int64 }{{3, 7}, {7, 7}, {9, 9}} {
 		require.NoError(t, extendTo(f, 7, row.want))
 		info, err := f.Stat()
@@ -130,6 +136,8 @@ func TestPreallocateNeverShortensAFile(t *testing.T) {
 	}
 }
 
+// Preallocate extends a file with zeros, keeps its content, and never shrinks it. The test also checks that
+// Fdatasync and SyncDir succeed, but fail for a closed file and a missing directory.
 func TestPreallocate(t *testing.T) {
 	f, err := os.Create(filepath.Join(t.TempDir(), "f"))
 	require.NoError(t, err)
@@ -157,6 +165,8 @@ func TestPreallocate(t *testing.T) {
 	require.Error(t, Fdatasync(f))
 }
 
+// TouchDirAll creates a private directory, and checks that it is writable by creating and removing a file
+// named .touch. It fails if the path is a regular file.
 func TestTouchDirAll(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "a", "b")
 	require.NoError(t, TouchDirAll(dir))
@@ -173,6 +183,8 @@ func TestTouchDirAll(t *testing.T) {
 	require.ErrorContains(t, isDirWriteable(OS, filepath.Join(dir, "none")), "not writable")
 }
 
+// RemoveMatching removes the matching files, but not a matching directory. It succeeds if the directory to
+// search does not exist.
 func TestRemoveMatching(t *testing.T) {
 	dir := t.TempDir()
 	for _, name := range []string{"db", "db.tmp.1", "tmp123", "x.snap"} {
@@ -186,6 +198,8 @@ func TestRemoveMatching(t *testing.T) {
 	require.NoError(t, RemoveMatching(nil, filepath.Join(dir, "none"), func(string) bool { return true }))
 }
 
+// The purge is told to keep one .wal file. It removes the others in order, stops at the first locked one, and
+// ignores files with other suffixes.
 func TestPurgeRemovesTheOldest(t *testing.T) {
 	dir := t.TempDir()
 	for _, name := range []string{"3.wal", "1.wal", "4.wal", "2.wal", "0.snap", "1.wal.broken"} {

@@ -46,6 +46,8 @@ func content(t *testing.T, path string) string {
 	return string(b)
 }
 
+// A received database is named after its index in hexadecimal. Receiving the same index again succeeds but
+// keeps the first file, and a directory with such a name does not count as a database.
 func TestAReceivedDatabaseIsFoundByItsIndex(t *testing.T) {
 	dir := t.TempDir()
 	s := New(quiet, dir)
@@ -69,6 +71,8 @@ func TestAReceivedDatabaseIsFoundByItsIndex(t *testing.T) {
 	require.ErrorIs(t, err, ErrNoDBSnapshot, "a directory is not a database")
 }
 
+// SaveDBFrom fails and leaves no file if the stream breaks or is empty. It also fails if the directory does
+// not exist.
 func TestABrokenStreamLeavesNoFile(t *testing.T) {
 	cut := errors.New("connection reset")
 	for name, r := range map[string]io.Reader{
@@ -163,6 +167,8 @@ func TestRegression_S14_ASecondSnapshotDoesNotRemoveTheFirstInUse(t *testing.T) 
 	require.Equal(t, "db", ls(t, dir))
 }
 
+// Once the database at index 10 is no longer held, ReleaseSnapDBs removes it if it is given a higher index.
+// Files whose names only resemble that of a received database must stay.
 func TestADatabaseIsRemovedOnceItIsReleased(t *testing.T) {
 	dir := t.TempDir()
 	s := New(quiet, dir)
@@ -185,6 +191,9 @@ func TestADatabaseIsRemovedOnceItIsReleased(t *testing.T) {
 	require.ErrorIs(t, err, ErrNoDBSnapshot)
 }
 
+// The snapshot is at index 10. RecoverDB does nothing if the member's database has applied index 10 too. If
+// the database has applied only 9, RecoverDB installs the one that came with the snapshot, or reports that it
+// is missing.
 func TestAMissingDatabaseIsReported(t *testing.T) {
 	dir := t.TempDir()
 	s := New(quiet, dir)

@@ -18,6 +18,7 @@ import (
 
 var quiet = slog.New(slog.DiscardHandler)
 
+// at returns a snapshot with the given index and term.
 func at(index, term uint64) raftpb.Snapshot {
 	return raftpb.Snapshot{
 		Data: []byte(`{"Root":{}}`),
@@ -51,6 +52,7 @@ func TestWhatWasSavedIsLoaded(t *testing.T) {
 	require.Empty(t, leftovers)
 }
 
+// The snapshot at index 25 of term 2 counts as newer than the saved one at index 30 of term 1.
 func TestHigherTermIsNewer(t *testing.T) {
 	s, _ := saved(t)
 	require.NoError(t, s.SaveSnap(at(25, 2)))
@@ -67,6 +69,8 @@ func TestADirectoryIsNotASnapshot(t *testing.T) {
 	require.EqualValues(t, 30, got.Metadata.Index)
 }
 
+// Saving an empty snapshot succeeds but writes nothing. In a directory that does not exist, both loading and
+// saving fail.
 func TestEmptySnapshotsAndMissingDirectories(t *testing.T) {
 	dir := t.TempDir()
 	s := New(nil, dir)
@@ -78,6 +82,8 @@ func TestEmptySnapshotsAndMissingDirectories(t *testing.T) {
 	require.ErrorContains(t, New(quiet, filepath.Join(dir, "none")).SaveSnap(at(1, 1)), FileName(1, 1))
 }
 
+// The directory holds snapshots at 10, 20 and 30, all of term 1. In each row, want is the index of the
+// snapshot that must be loaded, or 0 for none.
 func TestOnlySnapshotsRecordedInTheLogAreLoaded(t *testing.T) {
 	s, _ := saved(t)
 	for _, row := range []struct {
@@ -102,6 +108,8 @@ func TestOnlySnapshotsRecordedInTheLogAreLoaded(t *testing.T) {
 	}
 }
 
+// Each case replaces the newest snapshot file with something invalid. Read only reports the error. Load
+// renames the file to *.broken, logs the reason, and returns the previous snapshot.
 func TestBrokenFileIsSetAside(t *testing.T) {
 	whole := encode(at(30, 1))
 	flipped := bytes.Clone(whole)
@@ -146,6 +154,8 @@ func TestFlippedBytesAreDetected(t *testing.T) {
 			}
 		}
 	}
+
+	// A file that is truncated at any byte must be detected too.
 	for n := range whole {
 		_, err := decode(whole[:n])
 		require.Error(t, err, "cut at %d", n)
@@ -183,6 +193,8 @@ func TestAHalfWrittenSnapshotIsIgnored(t *testing.T) {
 func TestAFailedSaveLeavesNoFile(t *testing.T) {
 	dir := t.TempDir()
 	s := New(quiet, dir)
+
+	// A directory has the snapshot's name, so the final rename fails.
 	require.NoError(t, os.MkdirAll(filepath.Join(dir, FileName(1, 1), "in the way"), 0o700))
 	require.Error(t, s.SaveSnap(at(1, 1)))
 	leftovers, err := filepath.Glob(filepath.Join(dir, TempPrefix+"*"))
@@ -210,6 +222,7 @@ func TestReadsEtcdsSnapshot(t *testing.T) {
 	require.Equal(t, recorded, encode(*got))
 }
 
+// If an input can be decoded, then the resulting snapshot can be encoded and decoded again.
 func FuzzDecode(f *testing.F) {
 	f.Add(encode(at(30, 1)))
 	f.Fuzz(func(t *testing.T, b []byte) {

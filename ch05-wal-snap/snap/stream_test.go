@@ -45,6 +45,8 @@ func TestADatabaseIsReadAsItWasWritten(t *testing.T) {
 		s := NewDBStream(db)
 		require.EqualValues(t, 100_000, s.Size())
 		require.NoError(t, iotest.TestReader(s, db.content))
+
+		// Closing the stream twice must close the database only once.
 		require.NoError(t, s.Close())
 		require.NoError(t, s.Close())
 		require.Equal(t, 1, db.closed)
@@ -65,6 +67,8 @@ func TestADatabaseIsSentToAnotherMember(t *testing.T) {
 	require.Equal(t, string(db.content), content(t, path))
 }
 
+// A transfer fails if the database writes fewer or more bytes than its Size announced, or if it returns an
+// error. The receiver must then keep no file.
 func TestAStreamHasTheAnnouncedLength(t *testing.T) {
 	broken := errors.New("page 7 has changed")
 	for _, row := range []struct {
@@ -92,6 +96,8 @@ func TestAStreamHasTheAnnouncedLength(t *testing.T) {
 	}
 }
 
+// The stream is closed after only some of its bytes have been read. Close must close the database and return
+// the database's error, and later reads must fail.
 func TestAStreamCanBeClosedEarly(t *testing.T) {
 	for _, read := range []int{0, 1, 5000} {
 		synctest.Test(t, func(t *testing.T) { // waits until no goroutine is left

@@ -8,8 +8,8 @@ import (
 	"insideetcd/ch03-etcdraft/raftpb"
 )
 
-// A member saves thousands of entries a second for months. Once the buffer is large enough, Save
-// allocates nothing, even when it begins a new segment.
+// A member saves thousands of entries a second for months. Once the buffer is large enough, Save allocates
+// nothing, even after the log has moved on to a new segment.
 func TestSavingAllocatesNothing(t *testing.T) {
 	for _, n := range []int{1, 64, 1000} {
 		w := newLog(t, DefaultSegmentBytes)

@@ -230,6 +230,8 @@ func TestTheLeftoverOfAnInterruptedCreateIsRemoved(t *testing.T) {
 	require.NoError(t, err)
 }
 
+// Create fails at its last step, when it opens the new log. It must then rename the directory to wal.broken
+// with a timestamp, so that the next start does not find the log.
 func TestLogThatCannotBeOpenedAfterCreationIsSetAside(t *testing.T) {
 	disk := steadyDisk()
 	disk.fail = map[simdisk.Op]error{simdisk.Open: errors.New("no")}

@@ -31,6 +31,8 @@ func TestFullSegmentIsCut(t *testing.T) {
 	w := cutLog(t)
 	names, err := readWalNames(w.lg, w.disk, w.dir)
 	require.NoError(t, err)
+
+	// A segment's name consists of its sequence number and the index of the first entry that it may contain.
 	require.Equal(t, []segmentName{{0, 0}, {1, 3}, {2, 5}, {3, 7}, {4, 9}, {5, 11}}, names)
 	require.NoError(t, w.Close())
 
@@ -83,7 +85,9 @@ func TestOpeningAtASnapshotReadsOnlyLaterSegments(t *testing.T) {
 	require.Equal(t, member, c.metadata)
 }
 
-// The purge must not remove the segments that invariant 4 keeps locked.
+// The log has six segments, which begin at indexes 0, 3, 5, 7, 9 and 11. The purge may remove only those that
+// ReleaseLockTo has unlocked (invariant 4). The function left runs a purge and returns the remaining
+// segments.
 func TestPurgeRemovesOnlyReleasedSegments(t *testing.T) {
 	w := cutLog(t)
 	left := func() (all []segmentName) {
@@ -106,10 +110,14 @@ func TestPurgeRemovesOnlyReleasedSegments(t *testing.T) {
 	require.NoError(t, w.Save(state(1, 1, 10), []raftpb.Entry{entry(11, 1)}))
 }
 
+// The last entry is 1, but a snapshot from the leader moves the log to index 100. The next segment must be
+// named after index 101, and entry 101 must be found when reading from the snapshot.
 func TestSegmentNameSkipsPastASnapshotFromTheLeader(t *testing.T) {
 	w := newLog(t, 2048)
 	require.NoError(t, w.Save(state(1, 1, 1), []raftpb.Entry{entry(1, 1)}))
 	require.NoError(t, w.SaveSnapshot(walpb.Snapshot{Index: 100, Term: 3}))
+
+	// Fill the first segment, so that the log begins a second one.
 	for len(w.locks) == 1 {
 		require.NoError(t, w.Save(state(3, 1, 100), nil))
 	}
@@ -155,9 +163,13 @@ func TestCutAfterAReopenKeepsStateAndIndex(t *testing.T) {
 		}
 		return nil
 	}))
+
+	// The bytes 080410071802 encode term 4, vote 7 and commit index 2.
 	require.Equal(t, []string{"crc ", fmt.Sprintf("metadata %x", member), "state 080410071802"}, head)
 }
 
+// The pipeline prepares the next segment in a *.tmp file, which Close removes. If a crash has left such a
+// file behind, its old content must not end up in the log.
 func TestThePipelineRemovesItsFiles(t *testing.T) {
 	w := cutLog(t)
 	require.NoError(t, w.Close())
@@ -211,6 +223,8 @@ func TestACutFindsTheNextSegmentPrepared(t *testing.T) {
 	})
 }
 
+// A segment's name consists of two numbers of exactly 16 lowercase hexadecimal digits, and the suffix .wal.
+// Any other name is refused, and a file with such a name in the log's directory is ignored.
 func TestSegmentNames(t *testing.T) {
 	require.Equal(t, "000000000000000a-00000000000186a1.wal", segmentName{10, 100001}.String())
 	n, err := parseWalName("000000000000000a-00000000000186a1.wal")

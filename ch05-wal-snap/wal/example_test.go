@@ -147,8 +147,8 @@ func ExampleWAL_segments() {
 	// from the beginning: wal: file not found: /wal begins at index 7, but index 0 is needed
 }
 
-// An entry overwrites any earlier entry with the same index, and all entries after that one
-// (book §5.1.3).
+// An entry overwrites any earlier entry with the same index, and all entries after that one (book §5.1.3).
+// The example prints each entry as term/index.
 func ExampleWAL_ReadAll() {
 	c, w := exampleLog()
 	save(w, 1, 0, 1, 4)

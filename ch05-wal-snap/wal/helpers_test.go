@@ -30,6 +30,7 @@ func bigEntry(index, term uint64, size int) raftpb.Entry {
 	return raftpb.Entry{Index: index, Term: term, Data: bytes.Repeat([]byte{byte('a' + index%26)}, size)}
 }
 
+// state returns a HardState with the given term, vote and commit index.
 func state(term, vote, commit uint64) raftpb.HardState {
 	return raftpb.HardState{Term: term, Vote: vote, Commit: commit}
 }

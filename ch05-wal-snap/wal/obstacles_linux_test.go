@@ -86,7 +86,9 @@ func TestPermissionErrorsNameThePath(t *testing.T) {
 	}
 }
 
-// A limit on file sizes prevents the first segment from being preallocated, so no log may be created.
+// A limit on file sizes prevents the first segment from being preallocated, so no log may be created. With
+// smaller segments Create succeeds, but a Save that exceeds the limit fails, and the next start repairs the
+// partial record.
 func TestNoSpaceForASegment(t *testing.T) {
 	dir := childDir(t)
 	limit := func() error {

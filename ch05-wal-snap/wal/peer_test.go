@@ -63,6 +63,8 @@ func TestEtcdStartsOnALogThatWeExtended(t *testing.T) {
 	dir := filepath.Join(data, "member", "wal")
 	etcd := testenv.NewReference(t, data)
 	require.NoError(t, etcd.Launch())
+
+	// Wait until etcd has committed its cluster version, which is the last thing that it writes at startup.
 	require.Eventually(t, func() bool {
 		c, err := peek(dir)
 		if err != nil || len(c.ents) == 0 {

@@ -34,6 +34,9 @@ func TestFrameSizeRoundTrips(t *testing.T) {
 		require.EqualValues(t, n, got)
 		require.Zero(t, (n+pad)%8)
 	}
+
+	// These length fields are invalid. The top byte must be 0 if there is no padding, and otherwise 0x80 plus
+	// the number of bytes that pad the record to a multiple of 8.
 	for _, row := range []struct {
 		field uint64
 		why   string
@@ -98,6 +101,8 @@ func TestShortChecksumMovesTheDataDown(t *testing.T) {
 	require.GreaterOrEqual(t, len(lengths), 3, "checksums of 5, 4 and 3 bytes were seen")
 }
 
+// After the length field of 8 bytes, a record holds its type (tag 08) and its checksum (tag 10). Empty data
+// adds the tag 1a and a length of 0, whereas nil data adds nothing.
 func TestNilDataIsLeftOutAndEmptyDataIsNot(t *testing.T) {
 	bare := appendEmptyFrame(nil, 5, CrcType)
 	empty, _ := appendFrame(nil, 5, MetadataType, bytesMessage{})

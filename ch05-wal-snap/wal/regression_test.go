@@ -86,6 +86,9 @@ func TestRegression_J1_CutOrZeroAtEveryByte(t *testing.T) {
 					"%s at %d: a crash cannot damage the head, which is synced before the rename", kind, at)
 				continue
 			}
+
+			// The damage has removed the snapshot record that follows the head, and no entry comes before
+			// that record.
 			if errors.Is(err, ErrSnapshotNotFound) {
 				require.Zero(t, v.entriesBefore(at))
 				continue

@@ -14,7 +14,7 @@ import (
 func TestSaveWaitsForASlowDisk(t *testing.T) {
 	for _, row := range []struct {
 		name  string
-		power bool
+		power bool // whether the power stays on during the sync
 	}{{"a slow sync", true}, {"a sync during which the power fails", false}} {
 		t.Run(row.name, func(t *testing.T) {
 			disk := simdisk.New(1)

@@ -17,6 +17,9 @@ func zeros(n int) []byte { return make([]byte, n) }
 
 func join(parts ...[]byte) []byte { return bytes.Join(parts, nil) }
 
+// In each row, tail is the content of a file from the start of a damaged record on. The record counts as torn
+// only if a part of it is missing (T1), nothing but zeros follows it (T2), and its remaining lengths agree
+// with each other (T3). The last column names the condition that decides the case.
 func TestIsTornEntry(t *testing.T) {
 	// The record begins at a sector boundary, so its length field is in the previous sector.
 	const offset = 1024 - 8

@@ -144,6 +144,8 @@ func TestReaderNeedsNoLockAndCannotWrite(t *testing.T) {
 
 	// A reader treats an incomplete record as the end of the log.
 	path := lastSegment(t, w.dir)
+
+	// Record 4 is the HardState, which follows the crc, the metadata, the snapshot and the entry.
 	last := locate(t, w.dir)[4]
 	require.NoError(t, w.Close())
 	require.NoError(t, os.Truncate(path, last.Offset+10))
@@ -250,6 +252,8 @@ func TestAFailedOpenReleasesAllLocks(t *testing.T) {
 	require.NoError(t, err)
 }
 
+// Reading from a snapshot returns the entries after it, provided that the log records that index and term.
+// ValidSnapshotEntries lists only the recorded snapshots that the commit index covers.
 func TestReadingStartsAtARecordedSnapshot(t *testing.T) {
 	w := newLog(t, 4096)
 	require.NoError(t, w.Save(state(2, 1, 3), []raftpb.Entry{entry(1, 1), entry(2, 1), entry(3, 2)}))
@@ -294,6 +298,8 @@ func TestMissingEntryIsRefused(t *testing.T) {
 
 func TestSegmentOfAnotherMemberIsRefused(t *testing.T) {
 	w := newLog(t, 4096)
+
+	// The next segment will begin with this metadata, which differs from that of the first segment.
 	w.metadata = []byte("member 2 of cluster 7")
 	require.NoError(t, w.Save(state(1, 1, 0), []raftpb.Entry{bigEntry(1, 1, 4096)})) // This fills the segment.
 	require.NoError(t, w.Close())
@@ -333,6 +339,8 @@ func TestOneSaveSyncsOnce(t *testing.T) {
 		require.Equal(t, row.writes, disk.count(simdisk.Write)-writes, row.why)
 		require.Equal(t, row.syncs, disk.count(simdisk.Datasync)-syncs, row.why)
 	}
+
+	// SaveSnapshot always syncs. So does the Save whose commit index makes the snapshot at 200 valid.
 	syncs := disk.count(simdisk.Datasync)
 	require.NoError(t, w.SaveSnapshot(walpb.Snapshot{Index: 5, Term: 1}))
 	require.Equal(t, syncs+1, disk.count(simdisk.Datasync))
@@ -340,6 +348,8 @@ func TestOneSaveSyncsOnce(t *testing.T) {
 	require.NoError(t, w.Save(state(2, 3, 200), nil))
 	require.Equal(t, syncs+3, disk.count(simdisk.Datasync), "one save syncs once: a Commit that makes a snapshot valid is synced (invariant 6)")
 	syncs += 2
+
+	// With syncing turned off, another Save must not add to the three syncs above.
 	w.SetUnsafeNoFsync()
 	require.NoError(t, w.Save(state(3, 3, 102), []raftpb.Entry{entry(103, 3)}))
 	require.Equal(t, syncs+1, disk.count(simdisk.Datasync))
@@ -366,7 +376,8 @@ func TestLargeBatchesAreWrittenInPages(t *testing.T) {
 	require.LessOrEqual(t, cap(w.encoder.buf), keepBytes)
 }
 
-// This test checks invariant 2.
+// Once a write or a sync has failed, every later call must return the same error, even if the disk works
+// again (invariant 2).
 func TestAfterAFailedSyncEverySaveFails(t *testing.T) {
 	for _, call := range []simdisk.Op{simdisk.Datasync, simdisk.Write} {
 		t.Run(string(call), func(t *testing.T) {
@@ -390,6 +401,7 @@ func TestAfterAFailedSyncEverySaveFails(t *testing.T) {
 	}
 }
 
+// A DamageError names the file and the byte, and wraps its reason. It matches ErrTorn only if Torn is set.
 func TestDamageErrorText(t *testing.T) {
 	e := &DamageError{File: "wal/0.wal", Offset: 4711, Torn: true, Reason: fmt.Errorf("%w: it", ErrCRCMismatch)}
 	require.EqualError(t, e, "wal: torn write at the end of the log: wal/0.wal, byte 4711: wal: crc mismatch: it")

@@ -40,6 +40,9 @@ func lastFrames[State any](t *testing.T, name, verb string, compare func(state S
 	}
 }
 
+// The ruler is the drawing of a log, and must agree with what the script command "log" prints. That command
+// shows a stored entry as ■ and an unstable one as □. Its fifth line marks the applied index with A and the
+// commit index with C, in columns that are four characters wide.
 func TestTheRulerMatchesTheLogCommand(t *testing.T) {
 	for _, name := range []string{"unstable", "raftlog"} {
 		lastFrames(t, name, "log", func(r Ruler, printed string) {
@@ -52,6 +55,8 @@ func TestTheRulerMatchesTheLogCommand(t *testing.T) {
 	}
 }
 
+// The script command "progress" prints a line with the leader's view of each member. The drawing must show
+// the same values, and its Acked must list exactly the members that have the leader's whole log.
 func TestTheProgressMatchesTheProgressCommand(t *testing.T) {
 	for _, name := range []string{"lost_messages", "snapshot_catch_up"} {
 		lastFrames(t, name, "progress", func(o overview, printed string) {
@@ -69,6 +74,8 @@ func TestTheProgressMatchesTheProgressCommand(t *testing.T) {
 	}
 }
 
+// The script command "members" prints each member's term and log, with "|" after the last committed entry.
+// The test builds the same text from the drawing, in which an entry begins with its index and its term.
 func TestTheLogsMatchTheMembersCommand(t *testing.T) {
 	for _, name := range []string{"log_conflict", "election", "read_index_rounds", "learner_promotion", "transfer"} {
 		lastFrames(t, name, "members", func(o overview, printed string) {

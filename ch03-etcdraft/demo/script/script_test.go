@@ -56,6 +56,7 @@ func scriptText(t *testing.T, name string, language lang.Language) string {
 }
 
 func TestWrongScriptsAreRefused(t *testing.T) {
+	// Each key is a script, and its value is a part of the expected error.
 	for text, want := range map[string]string{
 		"campaign":                   "not running",
 		"start\ndance":               "no such command",
@@ -71,6 +72,7 @@ func TestWrongScriptsAreRefused(t *testing.T) {
 	}
 }
 
+// The candidate sends four vote requests, but "drop n=1" must drop only the first.
 func TestAFilterTakesAtMostNMessages(t *testing.T) {
 	output, err := newPlayer().play("cluster 5\ncampaign 1 quietly\ndrop n=1")
 	require.NoError(t, err)

@@ -10,7 +10,8 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// The application installs a snapshot of members 1 to 3 and removes member 2, both from one Ready.
+// The application installs a snapshot of members 1 to 3 and removes member 2, both from one Ready. The
+// snapshot's list of members must not undo the removal.
 func TestAMemberIsRemovedRightAfterASnapshot(t *testing.T) {
 	cfg := sim.Config{
 		ID:             1,

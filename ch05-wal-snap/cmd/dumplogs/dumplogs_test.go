@@ -104,12 +104,15 @@ func TestSecretsAreNeverPrinted(t *testing.T) {
 		require.NotContains(t, text, secret)
 	}
 
+	// The secret must also stay hidden in a bare v2 request, in an unknown field, and in data that is not a
+	// request at all.
 	unknownField := protowire.AppendString(protowire.AppendTag(nil, 9999, protowire.BytesType), secret)
 	for _, data := range [][]byte{userV2, unknownField, []byte(secret)} {
 		require.NotContains(t, describeEntry(raftpb.Entry{Data: data}), secret)
 	}
 }
 
+// The description of a v2 request includes the conditions under which the request takes effect.
 func TestConditionsOfV2Requests(t *testing.T) {
 	r := pb.Request{Method: "DELETE", Path: "/1/a", PrevValue: "w", PrevIndex: 4, PrevExist: new(true)}
 	require.Equal(t, "v2 DELETE \"/1/a\" prevValue=`w` prevIndex=4 prevExist=true", describeV2(r))

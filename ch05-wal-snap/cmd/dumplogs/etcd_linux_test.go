@@ -334,6 +334,8 @@ func TestEtcdStartsOnOurLog(t *testing.T) {
 
 	e := startEtcd(t, data)
 	all := e.v3("", "kv/range", map[string]any{"key": text("\x00"), "range_end": text("\x00")})
+
+	// Entries 2 to 200 are 199 puts, and each of them raises the revision, which starts at 1.
 	require.Equal(t, "199", all["count"], "%s", e.Log())
 	require.Equal(t, "200", all["header"].(map[string]any)["revision"])
 	require.Equal(t, strconv.Itoa(node), all["header"].(map[string]any)["member_id"])

@@ -269,6 +269,8 @@ func TestAllMembersKilledAtOnceKeepAcknowledgedWrites(t *testing.T) {
 	require.NoError(t, sim.Linearizable(c.history))
 }
 
+// Each key of the map is a command line that must fail, and its value is a part of the expected error. The
+// directory busy holds a log that is locked, and taken is an address that is already in use.
 func TestStartupErrorsSuggestAFix(t *testing.T) {
 	dir, busy := t.TempDir(), filepath.Join(t.TempDir(), "busy")
 	holder, err := openLog(nil, busy, 1)

@@ -96,6 +96,8 @@ func TestSectorsSurviveIndependently(t *testing.T) {
 		require.NoError(b, b.f.Sync())
 		b.write(string(bytes.Repeat([]byte("x"), 3*sectorBytes)), 0)
 	}
+
+	// look describes each sector as "+" if it survived, "-" if it was lost, and "~" if only a part survived.
 	look := func(b *bench) (s string) {
 		c := b.content()
 		for i := range 3 {
@@ -138,6 +140,8 @@ func TestASectorHoldsOneOfItsVersions(t *testing.T) {
 	require.Len(t, got, 3, "%v", got)
 }
 
+// A synced file is truncated and then extended again, without another sync. After a power cut it must be in
+// one of the three states that it has had, and each of them must occur for some seed.
 func TestTruncatedDataDoesNotReturn(t *testing.T) {
 	got := outcomes(t, AnyOrder, func(b *bench) {
 		b.write("abcdef", 0)
@@ -150,6 +154,8 @@ func TestTruncatedDataDoesNotReturn(t *testing.T) {
 	require.Len(t, got, 3)
 }
 
+// The story renames f to g and creates the file new. A power cut may undo either change, although the files
+// were synced. Once the directory is synced, both changes survive for all 200 seeds.
 func TestNamesNeedTheirDirectorySynced(t *testing.T) {
 	story := func(b *bench) {
 		require.NoError(b, b.f.Sync())
@@ -168,6 +174,8 @@ func TestNamesNeedTheirDirectorySynced(t *testing.T) {
 	require.Equal(t, map[string]int{"[g new]": 200}, synced)
 }
 
+// Restart simulates a killed process. Its open files stop working and its locks are released, but the next
+// process still reads the unsynced data. After Stop, every call fails.
 func TestAKilledProcessLosesNothingButItsLocks(t *testing.T) {
 	b := newBench(t, 1)
 	b.write("written", 0)
@@ -185,7 +193,8 @@ func TestAKilledProcessLosesNothingButItsLocks(t *testing.T) {
 	require.ErrorIs(t, err, ErrStopped)
 }
 
-// A failed sync drops the dirty pages, so the next sync succeeds without writing anything.
+// A failed sync drops the dirty pages, so the next sync succeeds without writing anything. The failed sync
+// may have written the data, so the data must survive a power cut for some seeds but not for all.
 func TestASyncAfterAFailedSyncSavesNothing(t *testing.T) {
 	kept := 0
 	for seed := range uint64(50) {
@@ -237,6 +246,9 @@ func TestTheSameSeedGivesTheSameDisk(t *testing.T) {
 	require.Equal(t, run(false), run(true))
 }
 
+// The simulated disk returns the errors of a real file system for missing and existing files, for a write to
+// a read-only file, and for a second Close. A gap before a write reads as zeros, and RemoveAll removes a
+// whole tree.
 func TestBehavesAsAFileSystem(t *testing.T) {
 	b := newBench(t, 1)
 	_, err := b.OpenFile("/d/none", os.O_RDONLY, 0)
