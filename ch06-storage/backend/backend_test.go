@@ -36,6 +36,9 @@ func TestAReaderSeesChangesUnlockedBeforeItBegan(t *testing.T) {
 	require.Equal(t, map[string]string{"a": "3"}, b.now(t, BucketLease))
 }
 
+// A reader and the batch must both see the committed pairs merged with the uncommitted changes. In each case,
+// an empty end asks for a single key, and a limit of 0 means no limit. The test also checks that UnsafeForEach
+// returns the error of its callback.
 func TestUnsafeRange(t *testing.T) {
 	b := newTestBackend(t)
 	for _, k := range []string{"a", "b", "c"} {
@@ -209,6 +212,8 @@ func TestReadersSeeOneState(t *testing.T) {
 			require.NoError(rt, l.b.Close())
 		}()
 		l.b.write(func(tx BatchTx) { tx.UnsafeCreateBucket(BucketKey) })
+
+		// An action that is listed twice is chosen twice as often. The unnamed one runs after every action.
 		rt.Repeat(map[string]func(*rapid.T){
 			"Write": l.Write, "Write more": l.Write, "Pin": l.Pin, "End": l.End,
 			"Commit": l.Commit, "Defrag": l.Defrag, "Defrag more": l.Defrag, "Restart": l.Restart, "": l.Check,
@@ -216,6 +221,8 @@ func TestReadersSeeOneState(t *testing.T) {
 	})
 }
 
+// With a BatchLimit of 3, every third put triggers a commit. The list says how many keys survive a crash after
+// 0, 1, 2 and more puts.
 func TestCommitByCount(t *testing.T) {
 	b := openTest(t, Config{Path: filepath.Join(t.TempDir(), "db"), BatchLimit: 3})
 	b.write(func(tx BatchTx) { tx.UnsafeCreateBucket(BucketKey) })
@@ -333,6 +340,7 @@ func TestMovingTheMemoryMap(t *testing.T) {
 // The result of maxGrowth decides whether readers may stay open during a commit. If it were too low,
 // the commit would wait for them forever.
 func TestMaxGrowthIsAnUpperBound(t *testing.T) {
+	// maxGrowth adds this fixed margin, which the test subtracts because it would hide a wrong estimate.
 	const slack = 64 << 20
 	b := newTestBackend(t)
 	for round, size := range []int{1, 100, 4000, 5000, 100_000} {
@@ -369,6 +377,9 @@ func TestOpenRefusesALockedFile(t *testing.T) {
 	require.ErrorContains(t, err, b.cfg.Path+" is locked; stop the other process")
 }
 
+// The test tries an unknown freelist type, a file that is not a database, truncated files, an empty file, a
+// missing directory and a malformed consistent index. After that last failure, Open must release its lock on
+// the file.
 func TestOpenRefusesBadFilesAndOptions(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "db")
@@ -405,6 +416,8 @@ func TestOpenRefusesBadFilesAndOptions(t *testing.T) {
 	require.NotErrorIs(t, err, ErrInUse, "the lock is released")
 }
 
+// A snapshot can be opened as a database. It contains every write made before it was taken, including those
+// that were not committed yet, and no later write.
 func TestSnapshotIsTheWholeFile(t *testing.T) {
 	b := newTestBackend(t)
 	b.put(BucketKey, "a", "1")
@@ -427,6 +440,8 @@ func TestSnapshotIsTheWholeFile(t *testing.T) {
 	require.NoError(t, again.Close())
 }
 
+// The hash covers every pair, including the consistent index, unless the callback asks to ignore that pair. A
+// defragmentation does not change the hash.
 func TestHash(t *testing.T) {
 	b := newTestBackend(t)
 	b.put(BucketLease, "a", "1")
@@ -457,7 +472,8 @@ func TestCloseKeepsEverything(t *testing.T) {
 	require.NoError(t, again.Close())
 }
 
-// TestConcurrentReadersAndWriter is for the race detector.
+// This test is mainly for the race detector. Each write adds a key and gives five other keys the same value,
+// so a reader that finds different values has seen only part of a write.
 func TestConcurrentReadersAndWriter(t *testing.T) {
 	b, err := newBackend(Config{
 		Path: filepath.Join(t.TempDir(), "db"), BatchLimit: 50,

@@ -45,7 +45,9 @@ func (b *backend) isLocked() bool {
 	return true
 }
 
-// TestTheCopyCatchesUp runs the example in the comment on type defrag, and adds other kinds of changes.
+// Changes made during a defragmentation must reach the copy, whether or not their keys were already copied.
+// The test runs the example in the comment on type defrag, and adds an empty, an unknown and a new bucket. Its
+// second pass closes the file before renaming it, as Windows requires.
 func TestTheCopyCatchesUp(t *testing.T) {
 	for _, windows := range []bool{false, true} {
 		b := openTest(t, Config{Path: filepath.Join(t.TempDir(), "db"), DefragChunk: 4, LockTimeout: time.Nanosecond})
@@ -105,6 +107,8 @@ func TestRegression_S3_CrashInDefragLosesNothingAndInventsNothing(t *testing.T) 
 		b.afterCrash(t, func(again *backend) {
 			assert.GreaterOrEqual(t, again.ConsistentIndex(), onDisk, "crash at %q", step)
 			onDisk = again.ConsistentIndex()
+
+			// Each entry adds one key, so the number of keys must equal the consistent index.
 			assert.Len(t, again.now(t, BucketKey), int(onDisk), "crash at %q", step)
 			requireOnlyFile(t, again.cfg.Path)
 		})
@@ -169,8 +173,9 @@ func TestLargeValuesLeaveFewHolesInTheCopy(t *testing.T) {
 	require.InEpsilon(t, 200*len(value), b.Size(), 0.1)
 }
 
-// A sync may take 10 ms, so the copy is not synced at every step. It must be on disk before it replaces
-// the old file.
+// A sync may take 10 ms, so the copy is synced only after its last chunk, or when writers are active and
+// busySyncBytes are unsynced. Here each step copies half that amount, and a writer is active in steps 5 to 8.
+// The syncs are therefore at steps 5 and 7, and at the last step.
 func TestTheCopyIsSyncedOnlyForWritersAndAtTheEnd(t *testing.T) {
 	b := newTestBackend(t)
 	const steps = 12
@@ -221,8 +226,9 @@ func TestRequestsDoNotWaitForAReaderOfTheOldFile(t *testing.T) {
 	require.NoError(t, <-done)
 }
 
-// A run that has already begun may have copied pairs that a later caller wants to be rid of, so
-// that caller needs another run. But one more run is enough for all who are waiting.
+// Five callers ask for a defragmentation while one is running. That run may have copied pairs that have since
+// been deleted, so they need another run, but all five share it. In the second case the disk is full, and they
+// all get the same error.
 func TestWaitingDefragmentationsShareOneRun(t *testing.T) {
 	for _, wantErr := range []error{nil, ErrNoSpaceForCopy} {
 		synctest.Test(t, func(t *testing.T) {
@@ -367,6 +373,7 @@ func TestFailedDefragLeavesEverythingInPlace(t *testing.T) {
 
 // The disk fills up while a chunk is copied, or in the final step. The old file must remain usable.
 func TestTheDiskFillsDuringADefragmentation(t *testing.T) {
+	// After two steps, one chunk is still to be copied. After three, only the final step is left.
 	for _, steps := range []int{2, 3} {
 		b := withLeases(t)
 		b.defragSteps(t, steps)

@@ -64,6 +64,8 @@ func TestUndamagedFilesPass(t *testing.T) {
 		info := f.Info()
 		require.Equal(t, withFreelist, info.Freelist)
 		require.Equal(t, 1024, info.PageSize)
+
+		// A new bbolt file is at transaction 1, and grown commits three more.
 		require.EqualValues(t, 4, info.Tx)
 		require.Less(t, info.InUse, info.Pages, "deleting has left free pages")
 		require.Greater(t, info.InUse, uint64(20))
@@ -82,8 +84,9 @@ func (s sparse) ReadAt(b []byte, offset int64) (int, error) {
 	return len(b), nil
 }
 
-// If there are more than 65,534 free pages, their number does not fit in the page header and is stored
-// at the start of the list instead.
+// If there are more than 65,534 free pages, their number does not fit in the page header and is stored at the
+// start of the list instead. The test builds such a file by hand, and checkPages must accept it. It then
+// stores a number that is too large for the list, which checkPages must report.
 func TestALongFreelist(t *testing.T) {
 	const pageSize, free = 1024, 70_000
 	listPages := uint64(16+8+8*free)/pageSize + 1
@@ -124,8 +127,9 @@ func pageOf(t *testing.T, image []byte, kind uint16) []byte {
 	return nil
 }
 
-// Open must refuse each kind of damage with an error that says where it is, and must not write to the
-// file.
+// Open must refuse each kind of damage with an error that says where it is, and must not write to the file.
+// Pages have 1,024 bytes here, and the first two are the meta pages. A page's header holds its number at byte
+// 0, its kind at 8, its count at 10 and its overflow at 12, and its first element begins at 16.
 func TestDamageIsDescribed(t *testing.T) {
 	branch := func(t *testing.T, image []byte) []byte { return pageOf(t, image, branchPage) }
 	leaf := func(t *testing.T, image []byte) []byte { return pageOf(t, image, leafPage) }
@@ -299,7 +303,9 @@ func pairsOf(t *testing.T, path string, opened ...*backend) string {
 	return fmt.Sprintf("%08x", sum)
 }
 
-// If the power fails while the file is first created, the next Open creates it again.
+// If the power fails while the file is first created, the next Open creates it again. In each case, at most
+// the first cut bytes have reached the disk, and the rest is either missing or zero. A file that such a
+// failure cannot explain must be refused instead.
 func TestATornNewFileIsCreatedAgain(t *testing.T) {
 	image := initialImage(os.Getpagesize())
 	path := filepath.Join(t.TempDir(), "db")
@@ -335,8 +341,9 @@ func TestATornNewFileIsCreatedAgain(t *testing.T) {
 	t.Run("nor if it is longer than the first write", refused(make([]byte, len(image)+sector)))
 }
 
-// Open refuses a file with data that only later versions of etcd maintain, because that data would
-// become stale as soon as this version wrote to the file.
+// Open refuses a file with data that only later versions of etcd maintain, because that data would become
+// stale as soon as this version wrote to the file. In each case, want is a part of the error, or empty if Open
+// must accept the file.
 func TestLaterVersionsAreRefused(t *testing.T) {
 	for _, c := range []struct{ bucket, key, value, want string }{
 		{"meta", "term", "\x00\x00\x00\x00\x00\x00\x00\x02", ""},

@@ -38,6 +38,7 @@ func TestKeysInAnyOrder(t *testing.T) {
 	}
 	for _, step := range []int{1, 2, 4, 5, 50, -1, -3} {
 		for i := range 3000 {
+			// Wrap around at 3100, so that some reads are beyond the last key.
 			look(((i*step)%3100 + 3100) % 3100)
 		}
 	}
@@ -57,7 +58,7 @@ func TestKeysInAnyOrder(t *testing.T) {
 	}
 }
 
-// A visitor may read from the bucket that it is visiting without disturbing the visit.
+// The callback of UnsafeForEach may read from the same bucket, and must still be called once for each key.
 func TestReadsInsideForEach(t *testing.T) {
 	b := withLeases(t)
 	b.ForceCommit()

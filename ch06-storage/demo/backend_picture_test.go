@@ -28,6 +28,9 @@ func framesOf[State any](t *testing.T, play func(lang.Story) error) (map[string]
 	return states, strings.Join(strings.Fields(out.String()), " ") + " "
 }
 
+// In every frame, each record that a reader gets is drawn either in the buffer or in the file, but not in
+// both. Joining the two labels therefore gives the record's label once. The scene must also print those
+// records.
 func TestTheBatchPictureHasEachRecordInOnePlace(t *testing.T) {
 	frames, printed := framesOf[batchFrame](t, playBackend)
 	for name, f := range frames {
@@ -41,6 +44,9 @@ func TestTheBatchPictureHasEachRecordInOnePlace(t *testing.T) {
 	require.True(t, frames["older reader"].Older)
 }
 
+// The test rebuilds each printed line from its frame. A page is shown as the first letter of its kind, with a
+// star if it was written, or as a dash if it is free. After the power cut, the newer meta page must be torn
+// and the older tree must be current.
 func TestThePagesPictureHasThePrintedPages(t *testing.T) {
 	frames, printed := framesOf[bboltFrame](t, playBbolt)
 	for records := 9; records <= 13; records++ {
@@ -70,6 +76,7 @@ func TestTheSizePictureMatchesTheOutput(t *testing.T) {
 	}](t, playSize)
 	const perMiB = 1 << 20 / pageSize
 	for name, f := range frames {
+		// Ink lists the highlighted ranges of pages, which are the pages in use.
 		ink := 0
 		for _, run := range f.Ink {
 			ink += run[1] - run[0]

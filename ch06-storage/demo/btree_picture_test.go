@@ -10,6 +10,8 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
+// The writes drawn in the tree, plus one meta page for each commit, must add up to the number of page writes
+// that bbolt has counted.
 func TestTheBtreePictureShowsEveryPageThatBboltWrote(t *testing.T) {
 	var picture lang.Picture
 	require.NoError(t, playBtree(lang.Story{Out: io.Discard, Picture: &picture}))

@@ -12,6 +12,8 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
+// The scene prints one line for each frame, with the current time and the lease's expiry on the members S1 and
+// S2. The test rebuilds those three columns from the frame.
 func TestTheExpiriesDrawnAreThosePrinted(t *testing.T) {
 	var out strings.Builder
 	var picture lang.Picture
@@ -36,6 +38,8 @@ func TestTheExpiriesDrawnAreThosePrinted(t *testing.T) {
 		require.Equal(t, lines[i][1:], drawn, frame.Name)
 		require.Equal(t, strings.Contains(lines[i][0], "no quorum"), f.Refused, frame.Name)
 		require.Nil(t, f.Fault, frame.Name)
+
+		// A percent sign would be left over from a formatting mistake.
 		require.Regexp(t, `^[^%]+$`, frame.Sentence.EN+frame.Sentence.ZH)
 	}
 }

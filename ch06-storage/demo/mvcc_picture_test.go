@@ -9,6 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// The key index in each of five frames must appear in the printed output, in the same order. In every frame,
+// no record that is still needed may be gone, and the index must list exactly the records that are left.
 func TestTheKeyIndexAndItsRecordsAreDrawnAsPrinted(t *testing.T) {
 	frames, printed := framesOf[history](t, playMVCC)
 	for _, name := range []string{"write 5", "restarted", "replayed", "compact 4", "compact 5"} {
@@ -41,6 +43,8 @@ func TestTheRecordsDrawnAsFoundAreWhatAReadReturns(t *testing.T) {
 				pairs = append(pairs, r.Key+"="+r.Value)
 			}
 		}
+
+		// The pattern ends with a word that is not a pair, so the printed line can have no further pairs.
 		require.Regexp(t, fmt.Sprintf(`all keys at %d: %s [^= ]+ `, rev, strings.Join(pairs, " ")), printed)
 	}
 }

@@ -12,7 +12,9 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// Each frame is built from a snapshot of the store, and must agree with the store's response.
+// Each frame is built from a snapshot of the store, and must agree with the store's response. If the response
+// is a single file, the frame must show that file. In the ring of 1,000 events, the slot before Back must hold
+// the event with the store's current index.
 func TestTheV2PictureMatchesTheResponses(t *testing.T) {
 	aFile := regexp.MustCompile(`^/\S+=\S+ \(created \d+, modified \d+\)$`)
 	for _, play := range []func(lang.Story) error{playNode, playEvent, playHub, playStore} {

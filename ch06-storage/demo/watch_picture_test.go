@@ -13,8 +13,9 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// The printed lines show the hub's counts, while the frames show individual watchers as their stream
-// sees them. The two must agree.
+// The printed lines show the hub's counts, while the frames show individual watchers as their stream sees
+// them. The two must agree. In addition, the events that a line reports as taken must be those that the
+// previous frame showed as waiting.
 func TestTheWatchersDrawnAreThoseCounted(t *testing.T) {
 	var out strings.Builder
 	var picture lang.Picture

@@ -31,6 +31,8 @@ func TestNewInterpretsKeyAndRangeEnd(t *testing.T) {
 	require.False(t, Interval{}.Contains(nil))
 }
 
+// End returns the smallest key above the interval, if there is one. For a single key, End appends a zero byte,
+// and must do so without writing to the caller's slice.
 func TestEndIsTheSmallestKeyAbove(t *testing.T) {
 	end, isBounded := Point([]byte("a")).End()
 	require.True(t, isBounded)

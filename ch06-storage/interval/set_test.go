@@ -44,7 +44,9 @@ func TestASetCoversTheUnionOfItsIntervals(t *testing.T) {
 	}
 }
 
-// The test uses so few distinct keys that it can check Covers against every one of them.
+// A random set must cover a random interval exactly if each key of the interval is in the set. The test uses
+// so few distinct bounds that it can try the keys one by one. It also checks that parts of the set that touch
+// have been merged.
 func TestASetHoldsTheKeysOfItsIntervals(t *testing.T) {
 	letters := []byte{0, 1, 'a', 0xff}
 	keys := [][]byte{{}}
@@ -76,6 +78,8 @@ func TestASetHoldsTheKeysOfItsIntervals(t *testing.T) {
 				want = want && (!asked.Contains(probe) || has(probe))
 			}
 		}
+
+		// An endless interval also contains keys above all the bounds.
 		if _, isBounded := asked.End(); !isBounded {
 			want = want && has([]byte{0xff, 0xff, 0xff, 0xff})
 		}

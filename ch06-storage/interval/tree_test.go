@@ -36,7 +36,8 @@ func requireInvariants(t require.TestingT, n *node[int]) {
 
 func sign(i int) int { return min(max(i, -1), 1) }
 
-// TestTreeDocExample checks the example in the comment on type Tree.
+// TestTreeDocExample checks the example in the comment on type Tree. The two digits of each interval are its
+// beginning and its end, so "29" means [2, 9).
 func TestTreeDocExample(t *testing.T) {
 	var tree Tree[string]
 	for name, ends := range map[string]string{
@@ -64,6 +65,8 @@ func TestASearchSkipsSubtreesThatEndBeforeTheKey(t *testing.T) {
 	require.Empty(t, tree.AppendContaining(nil, []byte("9")), "everything ends before 9")
 }
 
+// The range ["a", "a\x00") and the single key "a" are the same interval, so Get, Set and Delete treat them as
+// one entry. An empty interval is never stored.
 func TestTreeFindsEquivalentIntervals(t *testing.T) {
 	var tree Tree[int]
 	tree.Set(New([]byte("a"), []byte("a\x00")), 1)
@@ -154,7 +157,9 @@ func visits(n *node[int], key []byte) int {
 	return count
 }
 
-// TestASearchVisitsFewNodes counts nodes instead of measuring time.
+// The cost of a search must depend only on the tree's height and the number of results. The test counts
+// visited nodes instead of measuring time. In the tree apart, no intervals overlap, and in the tree nested,
+// each interval contains the next.
 func TestASearchVisitsFewNodes(t *testing.T) {
 	const n = 1 << 14
 	var apart, nested Tree[int]

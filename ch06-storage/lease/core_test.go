@@ -227,6 +227,8 @@ func TestLeasesAreEqualOnAllMembers(t *testing.T) {
 		require.NoError(t, c.attach(1, []LeaseItem{{"b"}, {"a"}}))
 		require.NoError(t, c.attach(2, []LeaseItem{{"b"}, {"c"}}))
 		_, err = c.renew(2, now, false)
+
+		// Only the leader accepts the renewal.
 		require.Equal(t, i == 0, err == nil)
 		_, err = c.setRemaining(2, 77, now)
 		require.NoError(t, err)
@@ -242,7 +244,8 @@ func TestLeasesAreEqualOnAllMembers(t *testing.T) {
 	}
 }
 
-// The expected results are those of etcd 3.4.23 with a minimum TTL of 2 seconds.
+// The expected results are those of etcd 3.4.23 with a minimum TTL of 2 seconds. In each case, lease 1 has
+// been granted beforehand, and want is the TTL that the new lease gets.
 func TestGrantMatchesEtcd34(t *testing.T) {
 	for _, row := range []struct {
 		name    string
@@ -268,6 +271,8 @@ func TestGrantMatchesEtcd34(t *testing.T) {
 			c.promote(start, 0)
 			_, err := c.grant(1, 50, start)
 			require.NoError(t, err)
+
+			// Free the ID, unless the case is about an ID that is in use.
 			if row.id == 1 && row.wantErr == nil {
 				require.NoError(t, c.revoke(1))
 			}
@@ -282,6 +287,8 @@ func TestGrantMatchesEtcd34(t *testing.T) {
 	}
 }
 
+// The core must panic if a key and its lease disagree about their link, if an existing lease is restored
+// again, or if a lease is offered for revocation before it has expired.
 func TestABrokenInvariantPanics(t *testing.T) {
 	c := newCore(2)
 	l, err := c.grant(7, 10, start)

@@ -25,6 +25,8 @@ func grantMany(t *testing.T, c *core, n int, ttl int64) {
 
 func after(d time.Duration) time.Time { return start.Add(d) }
 
+// The lessor does not revoke an expired lease itself, but offers it to the server for revocation. The method
+// expired returns the offers that are due, up to a limit, which is 10 here.
 func TestALeaseIsOfferedAtItsExpiryAndNotBefore(t *testing.T) {
 	c := primaryWith(t, 1, 10)
 	require.Empty(t, c.expired(after(10*time.Second-1), 10))
@@ -42,6 +44,7 @@ func TestARenewalMovesTheExpiry(t *testing.T) {
 	require.Equal(t, []ID{1}, ids(c.expired(after(19*time.Second), 10)))
 }
 
+// An expired lease is offered to the server for revocation every three seconds, until it has been revoked.
 func TestAnOfferIsRepeatedEvery3Seconds(t *testing.T) {
 	c := primaryWith(t, 1, 10)
 	for at := 10 * time.Second; at < 40*time.Second; at += retryInterval {
@@ -78,6 +81,8 @@ func TestWithoutPromotionNothingExpires(t *testing.T) {
 	require.NoError(t, c.check(century))
 }
 
+// A promotion gives every lease its full TTL plus an extension. A lease of 10 s whose member is promoted at 9
+// s, with an extension of 2 s, therefore expires at 21 s.
 func TestAPromotionRenewsEveryLease(t *testing.T) {
 	c := primaryWith(t, 1, 10)
 	c.demote()
@@ -143,6 +148,8 @@ func TestTheLongestTTLDoesNotOverflow(t *testing.T) {
 		_, err := c.setRemaining(1, remaining, now)
 		require.NoError(t, err)
 		c.promote(now, time.Hour)
+
+		// MaxTTL is about 285 years.
 		require.Greater(t, c.all(now)[0].Remaining, 284*365*24*time.Hour, "checkpoint %d", remaining)
 	}
 }
@@ -166,6 +173,8 @@ func withInterval(t *testing.T, ttl int64) *core {
 	return c
 }
 
+// A checkpoint records how long a lease has left, so that the next primary does not restart its whole TTL. For
+// example, checkpoint{1, 500} says that lease 1 has 500 seconds left. Recording 0 clears the checkpoint.
 func TestCheckpoints(t *testing.T) {
 	t.Run("every 5 minutes, until less than that is left", func(t *testing.T) {
 		c := withInterval(t, 800)
@@ -228,6 +237,8 @@ func TestCheckpoints(t *testing.T) {
 	})
 }
 
+// Each case has one lease of 800 s. Its first checkpoint is due after five minutes, and says that 500 s are
+// left. Calling promote again stands for the election of the next primary.
 func TestCheckpointsAndTheNextPrimary(t *testing.T) {
 	t.Run("the next primary continues from it, and clears it", func(t *testing.T) {
 		c := withInterval(t, 800)
@@ -274,6 +285,7 @@ func TestCheckpointsAndTheNextPrimary(t *testing.T) {
 	})
 }
 
+// The minimum TTL is one and a half election timeouts, rounded up to whole seconds.
 func TestMinTTL(t *testing.T) {
 	for _, row := range []struct {
 		electionTicks int

@@ -54,6 +54,9 @@ func (m *member) renew(id ID) error {
 	return err
 }
 
+// Before it renews a lease, the primary confirms with a quorum that it is still the leader. A confirmation
+// stays valid for the extension that was passed to Promote, which is one second here. A new promotion needs a
+// new confirmation.
 func TestLeadershipIsConfirmedOncePerExtend(t *testing.T) {
 	inBubble(t, Config{}, func(t *testing.T, m *member) {
 		q := m.withQuorum(10*time.Millisecond, time.Second)
@@ -91,6 +94,9 @@ func TestConcurrentRenewalsShareOneConfirmation(t *testing.T) {
 	})
 }
 
+// A renewal fails if the primary cannot confirm its leadership. The test covers a deposed leader, a
+// confirmation that takes too long, a canceled context and a demotion. If no Leadership is set, a renewal
+// needs no confirmation.
 func TestARenewalFailsWithoutAConfirmation(t *testing.T) {
 	inBubble(t, Config{}, func(t *testing.T, m *member) {
 		q := m.withQuorum(0, time.Second)
@@ -143,6 +149,8 @@ func TestADemotionEndsAConfirmation(t *testing.T) {
 	})
 }
 
+// The member is demoted and promoted again during the first confirmation, so the renewal has to ask for a
+// second one. Replacing the Leadership also invalidates a confirmation.
 func TestAConfirmationIsValidForOneTerm(t *testing.T) {
 	inBubble(t, Config{}, func(t *testing.T, m *member) {
 		confirmations := 0
@@ -202,6 +210,9 @@ func TestRegression_L2_TheNextLeaderKeepsRenewedLeases(t *testing.T) {
 	}
 }
 
+// Before the server proposes to revoke an expired lease, it calls ConfirmExpired, which asks the quorum every
+// time. The call must fail on a leader that has been deposed without knowing it, and must report false after a
+// demotion.
 func TestRegression_L1_AnOfferIsProposedOnlyByAConfirmedLeader(t *testing.T) {
 	inBubble(t, Config{}, func(t *testing.T, m *member) {
 		q := m.withQuorum(0, time.Second)

@@ -38,6 +38,8 @@ func TestGrantRenewExpireRevoke(t *testing.T) {
 		m.attach(7, "c", "a", "b")
 		require.Equal(t, []string{"a", "b", "c"}, m.Keys(7))
 		require.Equal(t, ID(7), m.GetLease(LeaseItem{"b"}))
+
+		// The record is a protobuf message in hexadecimal, with the ID 7 and the TTL 10.
 		require.Equal(t, map[ID]string{7: "0807100a"}, m.records())
 
 		sleep(9 * time.Second)
@@ -62,6 +64,9 @@ func TestGrantRenewExpireRevoke(t *testing.T) {
 	})
 }
 
+// Calls that name a lease that does not exist fail with ErrLeaseNotFound and change nothing. The second half
+// shows that a key belongs to at most one lease, and that Assign detaches the key even if its new lease is
+// missing.
 func TestUnknownLeases(t *testing.T) {
 	inBubble(t, Config{}, func(t *testing.T, m *member) {
 		m.grant(1, 10)
@@ -86,6 +91,8 @@ func TestUnknownLeases(t *testing.T) {
 	})
 }
 
+// The primary lists leases by expiry, and then by ID. Leases 7, 8 and 9 all get the minimum TTL. After a
+// demotion no lease has an expiry, so the order is by ID alone.
 func TestLeasesAreListedInTheOrderOfTheirExpiry(t *testing.T) {
 	inBubble(t, Config{}, func(t *testing.T, m *member) {
 		for id, ttl := range map[ID]int64{7: 0, 8: 1, 9: 2, 10: MaxTTL, -3: 100, 11: 50} {
@@ -97,6 +104,8 @@ func TestLeasesAreListedInTheOrderOfTheirExpiry(t *testing.T) {
 	})
 }
 
+// When 2,600 leases expire together, at most 1,000 per second are offered for revocation. Nothing revokes them
+// at first, so the offers start over in the fourth second.
 func TestExpiredLeasesAreRateLimited(t *testing.T) {
 	inBubble(t, Config{}, func(t *testing.T, m *member) {
 		for id := range ID(2600) {
@@ -203,6 +212,9 @@ func TestARenewalOfAnExpiredLeaseWaitsForTheRevoke(t *testing.T) {
 	}
 }
 
+// An expired lease is waiting in ExpiredLeasesC when the member is demoted, and must disappear from there.
+// After the next promotion, the lease is offered only once its TTL of 2 s and the extension of 1 s have
+// passed.
 func TestADemotionWithdrawsUntakenOffers(t *testing.T) {
 	inBubble(t, Config{}, func(t *testing.T, m *member) {
 		m.grant(1, 2)
@@ -236,6 +248,8 @@ func TestARestartKeepsLeasesButNotExpiries(t *testing.T) {
 	})
 }
 
+// Recover switches the lessor to another backend, as happens when a snapshot is installed. The lessor then has
+// only that backend's leases, keeps taking checkpoints, and no longer writes to the old backend.
 func TestRecoverReadsAnotherBackend(t *testing.T) {
 	inBubble(t, Config{}, func(t *testing.T, m *member) {
 		other := newMember(t, Config{})
@@ -271,6 +285,7 @@ func TestAnAbortedRevokeLeavesTheLeaseAsItWas(t *testing.T) {
 	})
 }
 
+// Revoke must remove the lease even if there is no key-value store from which to delete keys.
 func TestALessorWithoutAStore(t *testing.T) {
 	inBubble(t, Config{}, func(t *testing.T, m *member) {
 		m.SetRangeDeleter(nil)
@@ -297,6 +312,9 @@ func TestTheServerSetsTheConsistentIndexWithTheRecord(t *testing.T) {
 	})
 }
 
+// After five minutes, the lease of 1,000 s gets a checkpoint of 700 s, and the shorter lease gets none. A
+// renewal clears the checkpoint. The lease's record, shown in hexadecimal, ends with the checkpoint (18bc05)
+// only if CheckpointPersist is set.
 func TestCheckpointsAreProposedAndCleared(t *testing.T) {
 	for _, persist := range []bool{false, true} {
 		inBubble(t, Config{CheckpointPersist: persist}, func(t *testing.T, m *member) {
@@ -332,6 +350,8 @@ func TestARenewalFailsIfItsCheckpointCannotBeCleared(t *testing.T) {
 		m.SetCheckpointer(func(context.Context, *pb.LeaseCheckpointRequest) error { return broken })
 		_, err := m.Renew(context.Background(), 1)
 		require.ErrorIs(t, err, broken)
+
+		// The lease was not renewed, so it has 1,000 s minus six minutes left.
 		require.Equal(t, 640*time.Second, m.Lookup(1).Remaining)
 	})
 }
@@ -383,6 +403,8 @@ func TestADemotionCancelsAPendingCheckpoint(t *testing.T) {
 	})
 }
 
+// Stop may be called twice. A stopped lessor cannot become the primary again, but it still applies grants and
+// revocations.
 func TestStop(t *testing.T) {
 	inBubble(t, Config{}, func(t *testing.T, m *member) {
 		m.grant(1, 10)
@@ -403,6 +425,7 @@ func value(t *testing.T, c prometheus.Counter) float64 {
 	return m.GetCounter().GetValue()
 }
 
+// Of each pair of calls, the first succeeds and the second fails. Only the successful calls are counted.
 func TestMetrics(t *testing.T) {
 	inBubble(t, Config{}, func(t *testing.T, m *member) {
 		granted, revoked, renewed := value(t, grantedTotal), value(t, revokedTotal), value(t, renewedTotal)

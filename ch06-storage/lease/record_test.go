@@ -53,6 +53,7 @@ func TestRecordsFromEtcd34RoundTrip(t *testing.T) {
 	require.Equal(t, written, again.records())
 }
 
+// In the recorded file, lease 7 has a TTL of 2 seconds.
 func TestAShortTTLOnDiskIsRaisedToTheMinimum(t *testing.T) {
 	m := startMember(t, recorded(t), Config{MinTTL: 15})
 	defer m.stop()

@@ -295,6 +295,8 @@ func TestRegression_L4_ATTLOfZero(t *testing.T) {
 		require.Positive(t, m.Lookup(1).Remaining)
 		sleep(1)
 		require.True(t, m.IsExpired(1))
+
+		// The record is a protobuf message in hexadecimal, with the ID 1 and the TTL 2.
 		require.Equal(t, "08011002", m.records()[1])
 	})
 }
@@ -419,6 +421,8 @@ func TestRegression_L6_TheIndexIsCommittedWithTheRecord(t *testing.T) {
 				m.b.ForceCommit()
 			}
 			image := startMember(t, crashImage(t, m.path), Config{})
+
+			// Each entry grants one lease, so the number of leases must equal the consistent index.
 			require.Len(t, image.Leases(), int(image.b.ConsistentIndex()), "after entry %d", index)
 			image.stop()
 		}

@@ -122,6 +122,8 @@ func TestEveryMemberDeletesTheKeysInTheSameOrder(t *testing.T) {
 	for _, m := range []*member{live, restarted} {
 		require.Equal(t, []string{"a", "b", "c", "e"}, m.lessor.Keys(11))
 		m.revoke(11)
+
+		// "8.1 b" means that b was deleted at revision 8, sub revision 1.
 		require.Equal(t, []string{"8.0 a", "8.1 b", "8.2 c", "8.3 e"}, m.changes) // as 3.4.23 does it
 		require.EqualValues(t, 8, m.kv.Rev(), "one transaction")
 		require.EqualValues(t, 8, m.kv.ConsistentIndex())
@@ -147,7 +149,8 @@ func TestRevokeDeletesKeysAndLeaseTogether(t *testing.T) {
 	require.EqualValues(t, 4, m.b.ConsistentIndex())
 }
 
-// A key belongs to the lease of its last put.
+// A key belongs to the lease of its last put, so revoking its earlier lease does not affect it. The test also
+// checks that revoking a lease without keys creates no revision, and that deleting a key detaches it.
 func TestAKeyChangesItsLease(t *testing.T) {
 	m := startMember(t, filepath.Join(t.TempDir(), "db"))
 	defer m.stop()

@@ -315,6 +315,9 @@ func (h *history) start(t *rapid.T, path string) {
 
 func (h *history) Check(t *rapid.T) { h.model.requireSame(t, h.member) }
 
+// The test runs random transactions, reads, compactions, commits and restarts on a store and on diskModel.
+// After each step, their reads, hashes and records on disk must agree. Txn is listed twice so that it is
+// chosen more often.
 func TestRandomHistories(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		dir, err := os.MkdirTemp(t.TempDir(), "")

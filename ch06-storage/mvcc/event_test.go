@@ -67,6 +67,8 @@ func TestEventDocExample(t *testing.T) {
 	require.Equal(t, string(deleted.event)+"\x1a\x0c"+string(put.record), string(deleted.event.withPrevKV(put.record)))
 }
 
+// Decoding a damaged event fails, and the accessors return zero values instead of panicking. The bytes 0x12
+// 0x7f announce a key-value of 127 bytes, but only one byte follows.
 func TestDamagedEventIsRefused(t *testing.T) {
 	_, err := DecodeEvents([]Event{{0x12, 0x7f, 0}})
 	require.ErrorContains(t, err, "decode event of 3 bytes")

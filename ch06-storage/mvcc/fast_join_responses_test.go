@@ -9,8 +9,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A slow receiver gets the events of several commits in one response. Watchers that receive the same
-// events share the joined list.
+// A slow receiver gets the events of several commits in one response. Watchers that receive the same events
+// share the joined list. Later commits must not write to a list that has been taken, not even to its spare
+// capacity.
 func TestWaitingEventsAreJoinedIntoOneResponse(t *testing.T) {
 	s := newWatched(t)
 	a := s.stream()

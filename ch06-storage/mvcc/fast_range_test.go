@@ -13,8 +13,9 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// Range must return the same records with and without framing or values, and both inside and outside a
-// write transaction. The keys are put in random order.
+// Range must return the same records with and without KeysOnly and FrameTag, both inside and outside a write
+// transaction. With FrameTag, it also returns them as one repeated protobuf field with that tag. The keys are
+// put in random order, so that their order on disk differs from that of the result.
 func TestRangeResultsAgreeAcrossOptions(t *testing.T) {
 	m := newMember(t)
 	random := rand.New(rand.NewPCG(3, 4))

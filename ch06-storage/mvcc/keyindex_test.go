@@ -34,6 +34,8 @@ func show(revs []Revision) string {
 	return strings.Join(texts, " ")
 }
 
+// The test checks the history in the comment on type keyIndex, where † marks a deletion. The map gives the
+// change that a read at each revision finds, or "" if the key does not exist then.
 func TestWorkedExample(t *testing.T) {
 	x := example(t)
 	ki := x.historyOf([]byte("k"))
@@ -55,6 +57,8 @@ func TestWorkedExample(t *testing.T) {
 	}
 }
 
+// Each case compacts the history in the comment on type keyIndex at one revision, and lists the changes that
+// must be left. A † marks a deletion.
 func TestWorkedExampleCompacted(t *testing.T) {
 	for _, c := range []struct {
 		at   int64
@@ -115,6 +119,8 @@ func TestUndoRevertsTheNewestChange(t *testing.T) {
 	require.Equal(t, "2.0", show(x.historyOf(key).revs()))
 }
 
+// The index panics if an unknown key is deleted, or if a key's revisions do not increase (invariant 1 of
+// keyIndex).
 func TestBrokenHistoryPanics(t *testing.T) {
 	x := newTreeIndex()
 	require.PanicsWithValue(t, `mvcc: delete: key "k" is not in the index`, func() {

@@ -23,6 +23,8 @@ func isReady(o *outbox) bool {
 	}
 }
 
+// Three responses that are added together cause one signal, and are taken in order. Calling isReady consumes
+// the signal.
 func TestOutboxKeepsOrderAndSignalsOnce(t *testing.T) {
 	o := newOutbox(outboxBytes)
 	require.False(t, isReady(o))
@@ -60,6 +62,8 @@ func TestSharedEventsCountOnce(t *testing.T) {
 	require.False(t, offerTo(o, WatchResponse{Events: shared}))
 }
 
+// The method drop removes the responses of one watcher and keeps the others. The gauge of pending events must
+// follow every change, whether responses are dropped, taken, or discarded by close.
 func TestOutboxDropsAWatcher(t *testing.T) {
 	pending := pendingEvents.Load()
 	o := newOutbox(outboxBytes)
@@ -75,6 +79,8 @@ func TestOutboxDropsAWatcher(t *testing.T) {
 	require.True(t, offerTo(o, WatchResponse{Events: eventsOfSize(1)}))
 	o.close()
 	require.Equal(t, pending, pendingEvents.Load())
+
+	// Consume the signal that was sent before the outbox was closed.
 	<-o.ready
 	_, isOpen := <-o.ready
 	require.False(t, isOpen, "after Close there are no signals")

@@ -62,6 +62,8 @@ func TestByteOrderIsRevisionOrder(t *testing.T) {
 	})
 }
 
+// A valid revision has eight bytes for the main part, an underscore, eight bytes for the sub part, and a "t"
+// if it is a tombstone. Each case breaks that format in one way.
 func TestParseRevisionRefusesEverythingElse(t *testing.T) {
 	good := Revision{Main: 7, Sub: 2}.AppendTo(nil)
 	change := func(at int, to byte) []byte { b := bytes.Clone(good); b[at] = to; return b }

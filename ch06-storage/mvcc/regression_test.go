@@ -82,7 +82,9 @@ func (m *member) requireImageIsOneOf(replayed map[uint64][]string) {
 	})
 }
 
-// This test simulates a crash after each chunk of a compaction, both before and after a commit.
+// The test simulates a crash after each chunk of a compaction, both before and after a commit. Each time, the
+// restarted store must have the same revision and finish the compaction, which leaves only the deletion at
+// revision 9.
 func TestRegression_S6_RevisionNeverDecreasesAcrossARestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cfg := Config{CompactionBatchLimit: 1, CompactionSleepInterval: time.Hour}
@@ -121,8 +123,9 @@ func TestRegression_S6_RevisionNeverDecreasesAcrossARestart(t *testing.T) {
 	})
 }
 
-// etcd 3.4.23 also removes a tombstone at the compact revision. If that tombstone was the newest
-// record, only scheduledCompactRev shows what the current revision was.
+// etcd 3.4.23 also removes a tombstone at the compact revision. If that tombstone was the newest record, only
+// scheduledCompactRev shows what the current revision was. The test builds such a file by hand, and the store
+// must start at that revision.
 func TestRegression_S6_InterruptedCompactionOfOlderEtcd(t *testing.T) {
 	m := newMember(t)
 	m.put("a", "x")
@@ -153,8 +156,8 @@ func TestRegression_S7_TombstoneAtTheCompactRevisionStays(t *testing.T) {
 	require.Equal(t, []string{"4.0 b=x"}, m.onDisk(), "an older tombstone is removed")
 }
 
-// After a compaction like the one in S7, the first remaining record of a key is its tombstone. A
-// restart must still rebuild the same index.
+// After a compaction at the revision that deleted a key, the first remaining record of that key is its
+// tombstone. A restart must still rebuild the same index.
 func TestRegression_S8_TombstoneFirstIsRestored(t *testing.T) {
 	m := newMember(t)
 	m.put("a", "x")
@@ -172,8 +175,9 @@ func TestRegression_S8_TombstoneFirstIsRestored(t *testing.T) {
 	})
 }
 
-// TestRegression_S9_CompactionNeverDropsALiveValue tries every short history of a key, including
-// deletion and creation in one transaction, with a compaction at every revision.
+// TestRegression_S9_CompactionNeverDropsALiveValue tries every short history of a key, including deletion and
+// creation in one transaction, with a compaction at every revision. Reads at or after the compact revision
+// must return the same results as without the compaction.
 func TestRegression_S9_CompactionNeverDropsALiveValue(t *testing.T) {
 	steps := []string{"nothing", "put", "del", "del+put", "put+del", "put+del+put"}
 	var try func(history []string)
@@ -228,6 +232,8 @@ func indexOf(history []string) *treeIndex {
 	return x
 }
 
+// One transaction deletes a key and puts it again. The new value must survive a compaction at that revision,
+// and a crash.
 func TestRegression_S9_DeleteAndRecreateInOneRevision(t *testing.T) {
 	m := newMember(t)
 	m.put("a", "old")
@@ -238,8 +244,8 @@ func TestRegression_S9_DeleteAndRecreateInOneRevision(t *testing.T) {
 	m.afterCrash(func(again *member) { require.Equal(t, "new", again.get("a", 0)) })
 }
 
-// TestRegression_S11_PanicInATransactionLeavesNothing panics in operation k of n and checks
-// memory, the next transaction and the disk.
+// A transaction panics after k of its n steps. None of its changes may remain in memory or reach the disk, and
+// the next transaction must get the revision that it would have used.
 func TestRegression_S11_PanicInATransactionLeavesNothing(t *testing.T) {
 	const n = 4
 	for k := range n {

@@ -32,6 +32,8 @@ func TestABatchKeepsTheOrderOfAKey(t *testing.T) {
 		require.Equal(t, want, got, "a batch keeps the order of a key: prefix %q", prefix)
 	}
 	require.Empty(t, (&restorer{}).byKey())
+
+	// Each entry prints as {head position}. Equal keys all have the head 0, and keep their positions.
 	same := restorer{batch: slices.Repeat([]restoredChange{{key: []byte("same")}}, 3)}
 	require.Equal(t, "[{0 0} {0 1} {0 2}]", fmt.Sprint(same.byKey()))
 }

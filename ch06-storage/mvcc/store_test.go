@@ -26,6 +26,7 @@ func TestACompactionLogsTheSizeOfTheDatabase(t *testing.T) {
 	require.Regexp(t, `current-db-size-bytes=\d+ current-db-size-in-use-bytes=\d+`, log.String())
 }
 
+// An empty store is at revision 1. Its compact revision is -1, which means that it has never been compacted.
 func TestEmptyStore(t *testing.T) {
 	m := newMember(t)
 	require.EqualValues(t, 1, m.Rev())
@@ -90,6 +91,8 @@ func TestTransactionWithoutChangesKeepsTheRevision(t *testing.T) {
 	m.afterCrash(func(again *member) { require.EqualValues(t, 4, again.ConsistentIndex()) })
 }
 
+// A caller may append to a returned record or overwrite it, without affecting the other records or the store.
+// This holds both before and after the records are committed.
 func TestResultsBelongToTheCaller(t *testing.T) {
 	m := newMember(t)
 	m.put("a", "1")
@@ -108,6 +111,8 @@ func TestResultsBelongToTheCaller(t *testing.T) {
 	}
 }
 
+// Limit caps the number of returned keys, unless it is 0. Count is always the number of keys in the whole
+// range.
 func TestLimitAndCount(t *testing.T) {
 	m := newMember(t)
 	for i := range 2*chunkSteps + 1 { // enough keys for several chunks
@@ -128,6 +133,8 @@ func TestLimitAndCount(t *testing.T) {
 	}
 }
 
+// The two puts have the revisions 2 and 3. Compact refuses a future revision, and one that is already
+// compacted. After the compaction at 3, reads and hashes work at 3 but not at 2.
 func TestCompactResults(t *testing.T) {
 	m := newMember(t)
 	m.put("a", "1")
@@ -138,6 +145,9 @@ func TestCompactResults(t *testing.T) {
 	m.compact(3)
 	done, err = m.Compact(3)
 	require.ErrorIs(t, err, ErrCompacted)
+
+	// Even with ErrCompacted, Compact returns a channel, which is closed once the earlier compaction has
+	// finished.
 	<-done
 	_, err = m.Range(interval.All(), RangeOptions{Rev: 2})
 	require.ErrorIs(t, err, ErrCompacted)
@@ -215,6 +225,7 @@ func TestCloseStopsACompaction(t *testing.T) {
 	require.Equal(t, []string{"4.0 a=3"}, again.onDisk(), "the next start continues it")
 }
 
+// OnCommit gets the same changes as the disk, in the same order. Aborted and empty transactions add nothing.
 func TestOnCommitGetsChangesInOrder(t *testing.T) {
 	var reported []string
 	var m *member

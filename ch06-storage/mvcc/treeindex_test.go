@@ -29,6 +29,8 @@ func TestWorkedExampleOfABlock(t *testing.T) {
 	require.Equal(t, 2, b.live)
 	require.EqualValues(t, 9, b.newest)
 
+	// For each revision, the map gives the number of live keys and the number of keys that countLive looks at.
+	// From revision 9 on, it can use the stored count, which counts as looking at one key.
 	for at, want := range map[int64][2]int64{9: {2, 1}, 20: {2, 1}, 8: {1, 3}, 2: {1, 3}, 1: {0, 3}} {
 		n, looked := b.countLive(0, 3, at)
 		require.Equal(t, want, [2]int64{n, int64(looked)}, "worked example of a block: counted at %d", at)
@@ -38,7 +40,8 @@ func TestWorkedExampleOfABlock(t *testing.T) {
 		"counting part of a block should examine each key in that part")
 }
 
-// The size of keyIndex matters, because with a million keys every byte costs a megabyte.
+// The size of keyIndex matters, because with a million keys every byte costs a megabyte. The past field must
+// therefore stay nil, unless it has to hold older revisions or the key's create revision and version.
 func TestAKeyPutOnceIsSmall(t *testing.T) {
 	require.LessOrEqual(t, unsafe.Sizeof(keyIndex{}), uintptr(24))
 	var ki keyIndex
@@ -65,6 +68,9 @@ func TestRecordsThatMayHaveALeaseAreRead(t *testing.T) {
 		}
 		return places
 	}
+
+	// The keys fill two blocks, and only h has a lease. The function read returns the positions of the keys
+	// whose records have to be read.
 	for i, key := range []string{"a", "b", "c", "d", "e", "f", "g", "h"} {
 		x.put([]byte(key), Revision{Main: int64(i) + 2}, key == "h")
 	}
@@ -95,6 +101,8 @@ func TestCountingLooksIntoFewBlocks(t *testing.T) {
 		})
 		return total
 	}
+
+	// The newest revision is keys+1. Using a block's total counts as looking at one key.
 	require.Equal(t, blocks, lookedAt(keys+1))
 	x.put(benchKey(5_000), Revision{Main: keys + 2}, false)
 	require.Equal(t, blocks, lookedAt(keys+2))
@@ -372,6 +380,8 @@ func TestCompactingAKeyWithALongHistory(t *testing.T) {
 			moves++
 		}
 	}
+
+	// A list of 1,000 revisions can be halved about nine times.
 	require.InDelta(t, 9, moves, 2, "the revisions should be copied only when their number has halved")
 	ki.forget(Revision{Main: revisions})
 	require.Equal(t, generation{2, revisions}, ki.open())

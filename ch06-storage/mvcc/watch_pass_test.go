@@ -25,8 +25,9 @@ func TestNewWatchersDoNotStarveOthers(t *testing.T) {
 	a.requireGuarantees(true)
 }
 
-// A watcher that needs revisions that the current pass has already read must be served in the next
-// pass, even while new watchers with recent start revisions keep arriving.
+// A watcher that needs revisions that the current pass has already read must be served in the next pass, even
+// while new watchers with recent start revisions keep arriving. A pass is one sweep of the sync loop over the
+// unsynced watchers, from older revisions to newer ones.
 func TestNewWatchersDoNotProlongAPass(t *testing.T) {
 	s := newWatched(t)
 	s.limits = syncLimits{watchers: 1, far: chunkLimit{bytes: 1}, near: chunkLimit{bytes: 1}}

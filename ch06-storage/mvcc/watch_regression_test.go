@@ -15,8 +15,9 @@ import (
 // These tests are named after the regressions in final/REGRESSIONS.md. They run the rounds of the sync
 // loop themselves.
 
-// TestRegression_W1_ProgressFollowsTheEventsItCovers requests progress while events do not fit on
-// the stream, for one watcher and for all.
+// A progress response promises that all events up to its revision have been sent. While a watcher is behind, a
+// request for its progress is therefore ignored, and a request for the whole stream waits. Once the watcher is
+// synced, progress responses follow the events that are already on the stream.
 func TestRegression_W1_ProgressFollowsTheEventsItCovers(t *testing.T) {
 	s := newWatched(t)
 	a := s.stream().roomFor(60)
@@ -83,6 +84,8 @@ func TestRegression_W2_RestoreSendsNothingAgain(t *testing.T) {
 		putTo(leader, "k", "3")
 		putTo(leader, "x", "3")
 	})
+
+	// Both watchers are unsynced now, because the restored store has revisions that they have not seen.
 	s.requireCounts(0, 2, 0)
 	a.settle()
 	s.put("k", "4")
@@ -141,6 +144,8 @@ func TestRegression_W4_ACompactedWatcherGetsAResponse(t *testing.T) {
 		a.take()
 		s.syncAll()
 	}
+
+	// The number -4 stands for the response that reports a compaction at revision 4.
 	require.Equal(t, []int64{2, -4}, a.revisions(slow))
 	require.Equal(t, []int64{-4}, a.revisions(late))
 	s.requireCounts(0, 0, 0)
@@ -162,6 +167,8 @@ func TestRegression_W4_TheIDOfAnEndedWatcherStaysInUse(t *testing.T) {
 	_, err := a.Watch(interval.All(), WatchOptions{ID: id})
 	require.ErrorIs(t, err, ErrWatcherDuplicateID)
 	a.take()
+
+	// The number -3 stands for the response that reports a compaction at revision 3.
 	require.Equal(t, []int64{-3}, a.revisions(id))
 	a.watch("k", "", WatchOptions{ID: id, StartRev: 1})
 	s.syncAll()
@@ -210,13 +217,15 @@ func TestRegression_W5_RestoreWithWatchersInEveryState(t *testing.T) {
 	require.Empty(t, a.revisions(far))
 	require.Equal(t, []int64{6, 7, 8, 9, 10}, narrow.revisions(slow))
 	require.Equal(t, []int64{7, 8, 9, 10}, a.revisions(lagging))
+
+	// The number -7 stands for the response that reports a compaction at revision 7.
 	require.Equal(t, []int64{-7}, a.revisions(compacted))
 	a.requireGuarantees(true)
 	narrow.requireGuarantees(true)
 }
 
-// A member that keeps its log never restores an older store. If it happens anyway, no watcher may get a
-// revision twice, and nothing may panic.
+// A member that keeps its log never restores an older store. If it happens anyway, nothing may panic, and
+// watchers that are now ahead of the store must become synced.
 func TestRegression_W5_RestoreOfAnOlderStore(t *testing.T) {
 	s := newWatched(t)
 	s.put("k", "2")
@@ -266,7 +275,9 @@ func TestRegression_W6_NoEventComesTwice(t *testing.T) {
 	}
 }
 
-// TestRegression_W7_ExtremeRevisions starts a watch at each boundary revision.
+// The store is at revision 5 and compacted at 3. The test starts a watch at each boundary, and then writes
+// revision 6. In each case, want lists the revisions of the expected events, and -3 stands for the response
+// that reports the compaction.
 func TestRegression_W7_ExtremeRevisions(t *testing.T) {
 	before := watchGauges()
 	s := newWatched(t)
@@ -295,6 +306,8 @@ func TestRegression_W7_ExtremeRevisions(t *testing.T) {
 		{"the largest revision", math.MaxInt64, []int64{}},
 	} {
 		id := a.watch("k", "", WatchOptions{StartRev: c.start})
+
+		// The check is deferred until the events have been delivered.
 		defer func() { require.Equal(t, c.want, a.revisions(id), c.name) }()
 	}
 	s.syncAll()
@@ -306,7 +319,8 @@ func TestRegression_W7_ExtremeRevisions(t *testing.T) {
 	require.Equal(t, before, watchGauges())
 }
 
-// The store may assign the watch ID 0, and a client may choose any ID that is not in use.
+// The store assigns watch IDs from 0 upward, and skips those in use. A client may choose any free ID except
+// -1. Calls for an unknown watcher, or on a closed stream, fail or do nothing.
 func TestRegression_W7_IDs(t *testing.T) {
 	s := newWatched(t)
 	a := s.stream()
@@ -406,6 +420,8 @@ func TestRegression_W8_ATransactionIsNeverSplit(t *testing.T) {
 			perResponse[len(r.Events)]++
 		}
 	}
+
+	// The first transaction has 10 puts. Each of the other five also deletes 5 keys, and so has 15 events.
 	require.Equal(t, map[int]int{10: 1, 15: 5}, perResponse,
 		"each of the six transactions should be a chunk of its own")
 }

@@ -78,6 +78,8 @@ func TestAStuckReceiverUsesBoundedMemory(t *testing.T) {
 			require.Len(t, other.take(), 1)
 		}
 		require.LessOrEqual(t, stuck.inside().box.bytes, 10_000)
+
+		// The arguments are the numbers of synced watchers, unsynced watchers and victims.
 		s.requireCounts(1, 0, 100)
 		require.Equal(t, 100, s.WatcherMoves().Victims,
 			"each watcher should become a victim only once, because there is no retry until responses are taken")
@@ -141,7 +143,8 @@ func TestProgressIsAnsweredWhenCaughtUp(t *testing.T) {
 	})
 }
 
-// A synced watcher always gets prev_kv, even if the previous value is compacted immediately.
+// A synced watcher always gets prev_kv, even if the previous value is compacted immediately. In contrast, a
+// watcher that starts in the past gets no prev_kv for its event at the compact revision.
 func TestPrevKVOfSyncedWatchersIsNeverMissing(t *testing.T) {
 	s := newWatched(t)
 	a := s.stream()
@@ -212,8 +215,9 @@ func TestAWatcherCatchesUpWithAContinuousWriter(t *testing.T) {
 	a.requireGuarantees(true)
 }
 
-// A watcher that is only slightly behind is served under the lock, so that a writer cannot outrun the
-// sync loop. In all other rounds, the store may change between reading and sending.
+// The test runs the first round of the sync loop by hand. The watcher is far behind, so its events are read
+// without the lock, and a put in between leaves it unsynced. In the second round it is only slightly behind,
+// so planRound serves it under the lock, where no writer can outrun it.
 func TestAWatcherWithASmallLagIsServedUnderTheLock(t *testing.T) {
 	s := newWatched(t)
 	for range int(s.limits.nearLag) + 5 {
@@ -236,8 +240,8 @@ func TestAWatcherWithASmallLagIsServedUnderTheLock(t *testing.T) {
 	a.requireGuarantees(true)
 }
 
-// A chunk advances only the watchers in its range. Here the second watcher begins after the chunk's
-// end.
+// The limits make each round of the sync loop read a single revision. Reading revision 2 advances the watcher
+// that starts there, but must not move the watcher that starts at 9.
 func TestAChunkServesAllWatchersInItsRange(t *testing.T) {
 	s := newWatched(t)
 	s.limits.far, s.limits.near = chunkLimit{bytes: 1}, chunkLimit{bytes: 1}
@@ -385,6 +389,8 @@ func TestWatchableStoreRefusesADamagedBackend(t *testing.T) {
 	s := newWatched(t)
 	tx := s.b.BatchTx()
 	tx.Lock()
+
+	// Bucket 0 is BucketKey, in which every key must be a revision.
 	tx.UnsafePut(0, []byte("no revision"), nil)
 	tx.Unlock()
 	_, err := NewWatchableStore(nil, s.b, Config{})
@@ -467,7 +473,8 @@ func TestWatchableStoreIsAStore(t *testing.T) {
 	require.EqualValues(t, -1, s.FirstRev())
 }
 
-// A stream never holds more than its limit, however many watchers it has.
+// Two watchers share a stream that is never read. Their events differ in size, because only the second one
+// gets the large values. The waiting events must stay below the stream's limit plus two such values.
 func TestTheMemoryOfAStreamIsBounded(t *testing.T) {
 	s := newWatched(t)
 	st := s.stream()

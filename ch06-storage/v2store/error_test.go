@@ -8,7 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Error codes must have the same HTTP status as in etcd, because clients depend on both.
+// Error codes must have the same HTTP status as in etcd, because clients depend on both. The map lists the
+// codes whose status is not 400.
 func TestStatusCodesMatchEtcd(t *testing.T) {
 	other := map[int]int{100: 404, 101: 412, 102: 403, 105: 412, 108: 403, 110: 401, 300: 500, 301: 500}
 	for code := range codes {
@@ -34,7 +35,8 @@ func TestAnErrorEncodesAsItsResponse(t *testing.T) {
 	require.False(t, IsKeyNotFound(fmt.Errorf("other")))
 }
 
-// Clone makes a deep copy of an event, so that the HTTP layer can remove the namespace from its keys.
+// Clone makes a deep copy of an event, so that the HTTP layer can remove the namespace from its keys. The
+// second half changes the clone of a refresh event, which must not affect the original in the history.
 func TestACloneOfAnEventIsACopy(t *testing.T) {
 	s := New("/1")
 	_, err := s.Set("/1/d/a", false, "v", until(5))

@@ -102,6 +102,8 @@ func TestAnExpiryBeforeTheYear2000MeansNever(t *testing.T) {
 func TestEqualExpiriesAreOrderedByPath(t *testing.T) {
 	s := New("/1").(*store)
 	var want []string
+
+	// Multiplying by 7 or 11 visits all 30 paths in a scrambled order.
 	for i := range 30 {
 		want = append(want, fmt.Sprintf("/1/%02d", i))
 		_, err := s.Set(fmt.Sprintf("/1/%02d", i*7%30), false, "", until(i%4))
@@ -163,6 +165,8 @@ func TestARecoveredStoreKnowsTheExpiries(t *testing.T) {
 	requireHeap(t, clone)
 	for _, other := range []*store{recovered, clone} {
 		other.DeleteExpiredKeys(at(3))
+
+		// Twelve of the twenty nodes expire within the first three seconds.
 		require.Len(t, expiredPaths(other), 12, "i%%7 <= 3")
 		requireHeap(t, other)
 	}
@@ -238,6 +242,8 @@ func TestManyNodesExpireAtOnce(t *testing.T) {
 	require.Less(t, s.ttlKeyHeap.Len(), n*6/10)
 	s.DeleteExpiredKeys(at(1000))
 	require.False(t, s.HasTTLKeys())
+
+	// Each node takes one index when it is set, and another when it expires.
 	require.EqualValues(t, 2*n, s.Index())
 	require.Len(t, expiredPaths(s), historyCapacity)
 	require.Contains(t, string(s.JsonStats()), fmt.Sprintf(`"expireCount":%d,`, n))

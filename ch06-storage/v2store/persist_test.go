@@ -46,6 +46,8 @@ func TestARecoveredStoreCanBeWritten(t *testing.T) {
 	require.Contains(t, string(again), `"StartIndex":1,"LastIndex":8}`)
 }
 
+// An empty store is saved as a root with the directories /0 and /1, and an event history whose 1,000 slots are
+// all null.
 func TestAnEmptyStoreSavesItsNamespaces(t *testing.T) {
 	saved, err := New("/0", "/1").Save()
 	require.NoError(t, err)
@@ -56,8 +58,9 @@ func TestAnEmptyStoreSavesItsNamespaces(t *testing.T) {
 	require.Equal(t, 1000, strings.Count(string(saved), "null"))
 }
 
-// TestDamagedStateIsRefused recovers from states with which a later operation would fail. Each is
-// refused with a reason, and the store does not change.
+// TestDamagedStateIsRefused recovers from states with which a later operation would fail. Each is refused with
+// a reason, and the store does not change. Each case makes its state by replacing old with new in a real
+// snapshot.
 func TestDamagedStateIsRefused(t *testing.T) {
 	saved, err := os.ReadFile("testdata/members.json")
 	require.NoError(t, err)
@@ -97,7 +100,7 @@ func TestDamagedStateIsRefused(t *testing.T) {
 	}
 }
 
-// TestACloneDoesNotChange changes the original after the clone was made.
+// Changing the original does not affect its clone, and changing the clone does not affect the original.
 func TestACloneDoesNotChange(t *testing.T) {
 	s := New("/0", "/1")
 	_, err := s.Set("/1/dir/a", false, "old", TTLOptionSet{})
@@ -145,8 +148,9 @@ func TestUTF8TextSurvivesRecovery(t *testing.T) {
 	require.Equal(t, before, after)
 }
 
-// This test shows why CheckSavable is needed. Without it, a recovered store could differ
-// from the original.
+// CheckSavable refuses invalid UTF-8. The test stores such names anyway, to show that they do not survive
+// recovery. CheckSavable also limits the depth and length of a path, and the deepest allowed path must
+// survive.
 func TestCheckSavableRejectsUnrecoverableInput(t *testing.T) {
 	s := New("/1")
 	for _, text := range []string{"\xff", "a\xc3"} {
@@ -200,6 +204,8 @@ func TestALongPathUsesLinearMemory(t *testing.T) {
 	require.NoError(t, err)
 	kibEach := (after.TotalAlloc - before.TotalAlloc) / levels / 1024
 	require.Zero(t, kibEach, "each node and its map should take less than 1 KiB")
+
+	// Each node's path is a prefix of the long path, and only the last node is a file.
 	for n := s.(*store).Root.Children["1"]; n != nil; n = n.Children["d"] {
 		require.True(t, strings.HasPrefix(long, n.Path), n.Path)
 		levelsBelow := (len(long) - len(n.Path)) / len("/d")

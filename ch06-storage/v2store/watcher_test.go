@@ -65,7 +65,8 @@ func TestASlowWatcherIsDropped(t *testing.T) {
 	require.True(t, open)
 }
 
-// A streaming watcher gets all past events from its start index on, and then the new ones.
+// A streaming watcher gets all past events from its start index on, and then the new ones. The history keeps
+// the last 1,000 of 1,010 events, so 11 is the oldest index from which a watch can start.
 func TestAStreamStartsWithPastEvents(t *testing.T) {
 	s := New("/1")
 	for range historyCapacity + 10 {
@@ -108,6 +109,8 @@ func TestWatchersOfTheRootGetEveryEvent(t *testing.T) {
 	_, err := s.Delete("/1/a", false, false)
 	require.NoError(t, err)
 	requireReceived(t, all, true, "set /1/a at 1", "set /top at 2", "delete /1/a at 4")
+
+	// The watcher that is not recursive gets nothing, and stays open.
 	requireReceived(t, itself, true)
 }
 
@@ -141,6 +144,8 @@ func TestRemovingADirectoryNotifiesWatchersBelow(t *testing.T) {
 	s := New("/1")
 	set(t, s, "/1/d/sub/a")
 	set(t, s, "/1/da")
+
+	// The last three arguments of watch are recursive, stream and the start index.
 	around := watch(t, s, "/1", true, true, 0)
 	at := watch(t, s, "/1/d", false, true, 0)
 	recursive := watch(t, s, "/1/d", true, true, 0)
@@ -167,6 +172,8 @@ func TestRecoverySendsSkippedEvents(t *testing.T) {
 	for _, s := range []Store{ahead, behind} {
 		set(t, s, "/1/a")
 	}
+
+	// The last three arguments of watch are recursive, stream and the start index.
 	stream, once := watch(t, behind, "/1", true, true, 1), watch(t, behind, "/1/a", false, false, 0)
 	future, other := watch(t, behind, "/1", true, true, 5), watch(t, behind, "/1/other", false, false, 0)
 	requireReceived(t, stream, true, "set /1/a at 1")

@@ -71,11 +71,10 @@ func TestAccountsAreSwapped(t *testing.T) {
 	})
 }
 
-// TestEntriesFromDebianHaveTheSameResult: Debian's etcd proposes some requests that our server
-// refuses: nested transactions, old values and leases without a permission check, and permissions
-// for empty intervals. Once such an entry is in the log, our server has to apply it as Debian's
-// does. So our server gets Debian's log without a database, applies all of it, and must produce the
-// same database.
+// Debian's etcd proposes some requests that our server refuses, such as nested transactions whose permissions
+// were not checked, or grants for empty intervals. Once such an entry is in the log, our server has to apply
+// it as Debian's does. The test gives our server Debian's log without a database, and the replay must produce
+// the same database.
 func TestEntriesFromDebianHaveTheSameResult(t *testing.T) {
 	t.Parallel()
 	debian, own := reference(t), ours(t)

@@ -123,8 +123,9 @@ func readDecisions(t *testing.T) map[string]decision {
 	return table
 }
 
-// TestPermissionsOfEveryMethod calls every method of the API as four kinds of callers, on Debian's
-// server and on ours (regression A3).
+// TestPermissionsOfEveryMethod calls every method of the API as four kinds of callers, on Debian's server and
+// on ours (regression A3). The callers are a client without a token, the user al, root, and a client with an
+// invalid token. Each call must be allowed or refused as the table in ch08-client/REFERENCE.md says.
 func TestPermissionsOfEveryMethod(t *testing.T) {
 	table := readDecisions(t)
 	tried := map[string]bool{}
@@ -147,7 +148,9 @@ func TestPermissionsOfEveryMethod(t *testing.T) {
 	})
 }
 
-// The member list and the status need a user, so --cluster has to send the user's token as well.
+// With authentication on, our server shows its member list and its status only to a user. The commands
+// "endpoint health --cluster" and "endpoint status --cluster" must therefore send the user's token with those
+// requests too.
 func TestEtcdctlListsTheClusterAsItsUser(t *testing.T) {
 	reference(t)
 	t.Parallel()

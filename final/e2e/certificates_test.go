@@ -197,8 +197,9 @@ var otherVerdicts = map[string]verdict{
 	"the second CA has revoked the same number": "cpd",
 }
 
-// TestCertificatesAreCheckedLikeInEtcd presents each certificate to both servers, with each set of
-// flags, and compares their verdicts. With -v, it prints them as a table.
+// The test presents each certificate to Debian's etcd and to our server, with each set of flags. Both must
+// accept or refuse it in the same places, apart from the intended differences in revocation. With -v, the test
+// prints the results as a table.
 func TestCertificatesAreCheckedLikeInEtcd(t *testing.T) {
 	testenv.Long(t)
 	t.Parallel()

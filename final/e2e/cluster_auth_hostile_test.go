@@ -72,8 +72,9 @@ var withoutToken = []struct{ name, there, here, call string }{
 	{"compacts", "OK", "InvalidArgument", `KV/Compact revision: 3`},
 }
 
-// TestHostileEntriesWithAuth compares the members after each of these entries: the keys with their
-// history, leases with their keys, users, roles and the auth revision.
+// The test sends each call in hostileWithAuth and withoutToken through Debian's member ("there"), and then
+// through ours ("here"). Each call must have the outcome that its row lists, and all members must hold the
+// same data after it. At the end, they must also agree on the keys of leases, and on users and roles.
 func TestHostileEntriesWithAuth(t *testing.T) {
 	reference(t)
 	t.Parallel()
@@ -128,8 +129,9 @@ func (c *testCluster) keysOfLease(m *localcluster.Member, lease string) string {
 	return strings.Join(keys, "")
 }
 
-// A change to users and roles through one member takes effect on all members, and survives when each of
-// them is killed and restarted.
+// A change to users and roles through one member takes effect on all members, and survives when each of them
+// is killed and restarted. The changes include new users, a new password that invalidates old tokens, and a
+// revoked permission.
 func TestAccountsAreTheSameOnAllMembers(t *testing.T) {
 	reference(t)
 	t.Parallel()

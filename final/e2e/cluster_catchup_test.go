@@ -32,6 +32,8 @@ const missedEntries = 5300
 // changed in the meantime, so the member must refuse what a user may no longer do (regression S17).
 func TestMembersAcceptSnapshotsFromTheOtherServer(t *testing.T) {
 	reference(t)
+
+	// The string makes has one letter for each member: o for ours, and d for Debian's.
 	for _, row := range []struct{ name, makes, behind string }{
 		{"Debian's leader, our follower", "odd", "m1"},
 		{"our leader, Debian's follower", "ood", "m3"},

@@ -72,8 +72,9 @@ func (c *testCluster) alarm(via, of *localcluster.Member, action pb.AlarmRequest
 	require.NoError(c.t, err)
 }
 
-// TestHostileEntries proposes these transactions through Debian's member, also while the database
-// is full, and compares the members after each entry.
+// The test sends each transaction in the table hostile through Debian's member ("there"), and then through
+// ours ("here"), both with and without a NOSPACE alarm. The status codes must be equal unless the row names a
+// difference. After each transaction, all members must hold the same data.
 func TestHostileEntries(t *testing.T) {
 	reference(t)
 	t.Parallel()
@@ -126,6 +127,8 @@ func TestHistoricalReadsInTransactions(t *testing.T) {
 		require.Equal(t, codes.OutOfRange, status.Code(c.txn(own, txn)), read)
 		c.requireSameData()
 	}
+
+	// Now send such a transaction through Debian's member m2. Only m3, Debian's other member, applies the put.
 	ours, theirs := c.hash(own), c.hash(debian)
 	require.Equal(t, ours, theirs)
 	require.Equal(t, codes.OutOfRange, status.Code(c.txn(debian,

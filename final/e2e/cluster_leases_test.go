@@ -36,6 +36,8 @@ func renew(ctx context.Context, leases stub.LeaseClient, id int64) (ttl int64, e
 func TestLateRenewalsDoNotStarveALiveLease(t *testing.T) {
 	testenv.Long(t)
 	reference(t)
+
+	// The constant kept is the ID of the lease that is renewed on time.
 	const kept, lateOwners = 1 << 40, 300
 	for _, row := range []struct {
 		name, makes, follower string

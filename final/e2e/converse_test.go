@@ -20,6 +20,8 @@ func startShell(t *testing.T, script string) *conversation {
 	return c
 }
 
+// The script echoes each line of its input. When the input is closed, it writes to stderr, prints "end"
+// without a newline (shown as ⏎) and exits with status 3.
 func TestConversationWithAProgram(t *testing.T) {
 	ctx := t.Context()
 	c := startShell(t, `while read line; do echo "<$line>"; done; echo last >&2; printf end; exit 3`)
@@ -46,6 +48,8 @@ func TestConversationThatEndsEarlyOrIsSilent(t *testing.T) {
 	silent := startShell(t, "cat; true") // cat runs as a child process, which outlives the shell.
 	_, err = silent.recv(expired, 1)
 	require.ErrorContains(t, err, "sh: no more output")
+
+	// Killing the program must return even though cat outlives the shell, and doing so twice must be harmless.
 	silent.kill()
 	silent.kill()
 }
@@ -74,5 +78,7 @@ func TestCollectGroupsEventsByWatcher(t *testing.T) {
 	require.Equal(t, want, collected(4, answer(1, "a"), answer(0, "a"), answer(1, "b"), answer(0, "b")))
 	require.NotEqual(t, want, collected(4, answer(1, "b"), answer(0, "a"), answer(1, "a"), answer(0, "b")),
 		"the order of one watcher's events matters")
+
+	// A response without events is printed as a whole.
 	require.Equal(t, "watcher 2: whole answer\n", collected(1, answer(2)))
 }

@@ -22,8 +22,8 @@ func ctl2(t *testing.T, side Side, endpoints string, words ...string) string {
 	return string(out) + cmd.ProcessState.String()
 }
 
-// TestV2CommandsOnACluster adds and removes members. When one member of three is dead, commands use
-// another one, and cluster-health reports a degraded cluster.
+// The v2 commands of our etcdctl must print the same as Debian's while members are listed, added and removed.
+// When one member of three is dead, commands use another one, and cluster-health reports a degraded cluster.
 func TestV2CommandsOnACluster(t *testing.T) {
 	reference(t)
 	t.Parallel()
@@ -71,8 +71,9 @@ func addAndRemoveMember(t *testing.T, side Side, endpoints, url, laterURL string
 	return strings.Join(all, "\n")
 }
 
-// Both servers can start from a backup that either etcdctl has made, even if the log begins with a
-// snapshot. The new cluster has the same keys at the same indexes, and none of the old members.
+// Both servers can start from a backup that either etcdctl has made, even if the log begins with a snapshot.
+// The new cluster has the same keys at the same indexes, and none of the old members. With --with-v3, it also
+// has the v3 keys.
 func TestV2BackupStartsANewCluster(t *testing.T) {
 	etcd := reference(t)
 	t.Parallel()

@@ -87,6 +87,7 @@ func TestDiagnoseOneMember(t *testing.T) {
 		}
 		requireFailure(t, at(s.PeerAddr), peerStep, "peer port", "--endpoints=http://"+s.ClientAddr)
 
+		// Put values until the quota is exceeded.
 		for ctl("put", "k", strings.Repeat("v", 20_000)) == nil {
 		}
 		full := at(s.ClientAddr)
@@ -111,7 +112,8 @@ func TestDiagnoseOneMember(t *testing.T) {
 	})
 }
 
-// TestDiagnoseTLS tests wrong and missing certificates of server and client.
+// Diagnose must name the failing step and give advice if the client uses no TLS, trusts another CA or has no
+// certificate. It must do the same if the server's certificate has expired or is for another address.
 func TestDiagnoseTLS(t *testing.T) {
 	bothServers(t, func(t *testing.T, binary string) {
 		ca, other := testcert.NewCA(t, "ours"), testcert.NewCA(t, "other")
@@ -150,7 +152,8 @@ func TestDiagnoseTLS(t *testing.T) {
 	})
 }
 
-// Two of three members are killed, so the third has no leader.
+// Two of three members are killed. Diagnose must report that the survivor has no leader, and that the other
+// two cannot be reached. After the survivor restarts, diagnose must say that it is waiting for a majority.
 func TestDiagnoseALostMajority(t *testing.T) {
 	c := startCluster(t, "odo")
 	endpoints := strings.Join(c.Endpoints(), ",")

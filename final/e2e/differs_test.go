@@ -32,6 +32,7 @@ func TestEachDifferenceHasATest(t *testing.T) {
 	require.Empty(t, WithoutTest(differences(t), marked, top), "DIFFERS.md")
 }
 
+// ParseDiffers reads the rows of all tables, and skips their headers and any row without a reason.
 func TestParseDiffers(t *testing.T) {
 	rows := ParseDiffers("# Title\n\n## The server\n\n| ID | Why | Test |\n|---|---|---|\n| S9 | a `reason` |\n| M4 | another | `a/b.TestC` |\n| EMPTY |  |\n\n## etcdctl\n| X | y |\n")
 	require.Equal(t, []Difference{
@@ -40,6 +41,9 @@ func TestParseDiffers(t *testing.T) {
 	require.Equal(t, map[string]string{"S9": "a `reason`", "M4": "another", "X": "y"}, Reasons(rows))
 }
 
+// Each difference must be shown either by a scenario or by an existing test, but not by both. Here only the ID
+// MARKED appears in a scenario. In each case, want is a part of the expected complaint, or empty if there is
+// none.
 func TestADifferenceWithoutATestIsReported(t *testing.T) {
 	const here = "final/e2e.TestADifferenceWithoutATestIsReported"
 	for _, c := range []struct {

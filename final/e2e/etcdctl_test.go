@@ -58,8 +58,9 @@ func TestATotalTimeoutEndsARequest(t *testing.T) {
 	}
 }
 
-// Our etcdctl refers to that of etcd 3.4 for migrate, so that program must be able to migrate the v2
-// keys in our snapshots and in our log, and our server must start on the result.
+// Our etcdctl does not implement migrate, and tells the user to run the etcdctl of etcd 3.4 instead. That
+// program must therefore be able to migrate the v2 keys in our snapshots and in our log, and our server must
+// start on the result.
 func TestDebiansEtcdctlMigratesOurDataDirectory(t *testing.T) {
 	programs := bothSides(t)
 	const keyCount = 15

@@ -53,8 +53,9 @@ func TestEachServerOpensTheOthersDataDirectory(t *testing.T) {
 	}
 }
 
-// TestDataDirectoryWithManySegments repeats the exchange with a log of several segment files and a
-// compaction that is running when the first program is killed.
+// One server writes a log of several segment files, and is killed just after it has started a compaction. The
+// other server must find the same data in the directory and be able to add to it. The first server must then
+// find those additions.
 func TestDataDirectoryWithManySegments(t *testing.T) {
 	debian, own := reference(t), ours(t)
 	for _, order := range [][]string{{own, debian}, {debian, own}} {

@@ -82,8 +82,8 @@ func requireNewMember(t *testing.T, binary, dir string) {
 	s.Kill()
 }
 
-// TestRegression_J4_PowerCutAtTheFirstStart starts a member on every combination of database and
-// log that a power failure during the first start can leave. etcd 3.4 does not start with an
+// A power failure during the first start can leave an incomplete database and an incomplete log. With every
+// combination of the two, our server must start as a new member. In contrast, etcd 3.4 does not start with an
 // incomplete database.
 func TestRegression_J4_PowerCutAtTheFirstStart(t *testing.T) {
 	own := ours(t)

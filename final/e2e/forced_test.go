@@ -12,10 +12,10 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// Two of three members are lost, and the third continues alone. It keeps all entries in its log, even
-// uncommitted ones, because the others may have committed them. The test also does this with the
-// directories of Debian's two members, one with our server and one with Debian's, which must end up with
-// the same data.
+// With --force-new-cluster, a member continues alone. It keeps even the uncommitted entries in its log, such
+// as the put of "unanswered" on m1, because the others may have committed them. The test also does this with
+// the directories of Debian's two members, running our server on m2 and Debian's on m3, and both must end up
+// with the same data.
 func TestForceNewCluster(t *testing.T) {
 	reference(t)
 	t.Parallel()

@@ -108,6 +108,8 @@ var kubeadmVersions = []struct {
 		"/livez", "/readyz"},
 }
 
+// Our server must start with the flags of each version of kubeadm, and pass its probes. It must also reject a
+// peer whose certificate is for another machine, and log that in etcd's words.
 func TestKubeadmsStaticPod(t *testing.T) {
 	ca := testcert.NewCA(t, "etcd-ca")
 	for _, k := range kubeadmVersions {
@@ -152,6 +154,7 @@ func TestKubeadmsProbesWithoutAMajority(t *testing.T) {
 	}
 }
 
+// Our server must start with the configuration file that k3s writes, pass its health checks, and log in JSON.
 func TestK3sFile(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, testcert.NewCA(t, "etcd-server-ca"), "k3s-1a2b")

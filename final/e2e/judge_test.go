@@ -26,6 +26,8 @@ func servers(debian, ours Transcript) map[Combo]Transcript {
 	return map[Combo]Transcript{Reference: debian, {Debian, Ours}: ours}
 }
 
+// Judge complains if the two servers give different output for a step, which breaks its rule J1. The step is
+// on line 3, because script adds two header lines.
 func TestJudgeRequiresEqualTranscripts(t *testing.T) {
 	s := script(t, "etcdctl get a\n")
 	require.Empty(t, Judge(s, servers(transcriptOf(s, "a\n1\n"), transcriptOf(s, "a\n1\n")), nil))
@@ -34,6 +36,8 @@ func TestJudgeRequiresEqualTranscripts(t *testing.T) {
 	require.Contains(t, Diff(transcriptOf(s, "a\n1\n"), transcriptOf(s, "a\n2\n"), "x"), "-1\n+2\n")
 }
 
+// The line "differs: S9" marks the next step as an intended difference. Judge accepts the mark only if the
+// outputs really differ, and if there is a reason for S9.
 func TestJudgeRequiresMarkedStepsToDiffer(t *testing.T) {
 	s := script(t, "etcdctl get a\ndiffers: S9\netcdctl get b\n")
 	same, other := transcriptOf(s, "1\n", "2\n"), transcriptOf(s, "1\n", "3\n")
@@ -43,6 +47,9 @@ func TestJudgeRequiresMarkedStepsToDiffer(t *testing.T) {
 	require.Contains(t, Judge(s, servers(same, other), nil)[0], "no row in DIFFERS.md")
 }
 
+// A line that begins with "=" gives text that a step's output must contain, on both servers or on the named
+// one. The second call gets two complaints because neither server prints "yes", and the third because "old"
+// and "new" are missing.
 func TestJudgeRequiresTheExpectedText(t *testing.T) {
 	s := script(t, "etcdctl get a\n= yes\ndiffers: S9\netcdctl get b\n=debian old\n=ours new\n")
 	reasons := map[string]string{"S9": "because"}
@@ -51,6 +58,8 @@ func TestJudgeRequiresTheExpectedText(t *testing.T) {
 	require.Len(t, Judge(s, servers(transcriptOf(s, "yes\n", "x\n"), transcriptOf(s, "yes\n", "y\n")), reasons), 2)
 }
 
+// Equal transcripts prove nothing if they hold only placeholders and success statuses, so Judge complains
+// about them under its rule J4.
 func TestJudgeRefusesAnEmptyOrMaskedTranscript(t *testing.T) {
 	s := script(t, "etcdctl get a\n")
 	for _, nothing := range []string{"", "\n", "[exit 0]\n", "[OK]\n", "$EP, <member>, <version>\n[exit 0]\n"} {
@@ -60,6 +69,8 @@ func TestJudgeRefusesAnEmptyOrMaskedTranscript(t *testing.T) {
 	}
 }
 
+// The script has two steps, but the transcripts have only one. Judge must complain, even though they are
+// equal.
 func TestJudgeRequiresEveryStep(t *testing.T) {
 	s := script(t, "etcdctl get a\netcdctl get b\n")
 	require.Contains(t, Judge(s, servers(transcriptOf(s, "1\n"), transcriptOf(s, "1\n")), nil)[0], "J1")
@@ -102,6 +113,8 @@ func TestAMarkCoversEitherServerOrEtcdctl(t *testing.T) {
 	}
 }
 
+// A Combo is {etcdctl, server}, and Reference uses Debian's for both. A scenario runs with our etcdctl only if
+// it calls etcdctl, and with our server only if it needs a server.
 func TestScenariosPlayInTheCombinationsTheyUse(t *testing.T) {
 	require.Equal(t, []Combo{Reference, {Debian, Ours}, {Ours, Debian}, {Ours, Ours}},
 		script(t, "etcdctl get a\n").Combos())

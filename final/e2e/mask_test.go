@@ -20,7 +20,8 @@ func sampleMask() *Mask {
 	return m
 }
 
-// TestMasksHideWhatDiffersBetweenServers has a row for every place that shows a masked value.
+// A mask replaces values that differ between runs, such as IDs, addresses and times, with placeholders. The
+// table has a row for every kind of output that shows such a value.
 func TestMasksHideWhatDiffersBetweenServers(t *testing.T) {
 	rows := []struct{ name, given, want string }{
 		{"JSON header",
@@ -133,6 +134,8 @@ func TestMasksKeepRevisions(t *testing.T) {
 	}
 }
 
+// A help page begins with a line that says only "NAME:", on stdout or stderr. It is replaced by a placeholder
+// up to the exit status, and other output is left alone.
 func TestHelpIsHidden(t *testing.T) {
 	require.Equal(t, "before\n<help>\n[exit 0]\n", hideHelp("before\nNAME:\n\tetcdctl - words\n\nOPTIONS:\n[exit 0]\n"))
 	require.Equal(t, "<help>\n[exit 2]\n", hideHelp("stderr: NAME:\nstderr: \tetcdctl\n[exit 2]\n"))

@@ -134,7 +134,8 @@ func sameList(a, b []*mvccpb.Event) bool {
 }
 
 // Debian's etcd must really show the difference that each of rows34 describes. The difference SORT in
-// DIFFERS.md has no row, because it makes etcd 3.4 panic.
+// DIFFERS.md has no row, because it makes etcd 3.4 panic. The three histories provoke S7, S9 and SIBLINGS, in
+// that order.
 func TestDebianShowsEachKnownDifference(t *testing.T) {
 	put := func(key string) *pb.RequestOp {
 		return &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: []byte(key)}}}

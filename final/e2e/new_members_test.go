@@ -21,8 +21,9 @@ var (
 	newMemberFirst  = flag.Int("newmembers.first", 0, "the first of these rounds")
 )
 
-// A member that has never run has an empty log, just like one that has lost its disk. It must
-// nevertheless join the cluster immediately, no matter when it starts.
+// A member that has never run has an empty log, just like one that has lost its disk. It must nevertheless
+// join the cluster immediately, no matter when it starts. Each round tries one kind of new member, and by
+// default only the first round runs.
 func TestAMemberThatNeverRanParticipatesImmediately(t *testing.T) {
 	t.Parallel()
 	kinds := []struct {

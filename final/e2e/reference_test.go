@@ -39,7 +39,8 @@ func namesIn(text string) (names []string) {
 	return names
 }
 
-// TestTheReferenceIsAccurate compares REFERENCE.md with a running server, its help and its source.
+// The flags and limits in REFERENCE.md must match the server's help. Its metrics and paths must exist on a
+// running server, and the log lines that it quotes must be in the source.
 func TestTheReferenceIsAccurate(t *testing.T) {
 	text, err := os.ReadFile("../REFERENCE.md")
 	require.NoError(t, err)

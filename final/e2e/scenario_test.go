@@ -62,11 +62,13 @@ func TestBadScriptsAreRefusedWithTheirLine(t *testing.T) {
 	}
 }
 
+// Besides variables, expand replaces $(repeat TEXT N) with N copies of the text.
 func TestVariablesAreReplaced(t *testing.T) {
 	variables := strings.NewReplacer("$I", "7", "$EP", ":1")
 	require.Equal(t, "put k7 xyxyxy :1", expand("put k$I $(repeat xy 3) $EP", variables))
 }
 
+// Text with unprintable bytes is quoted. Very long text is cut, and identified by its length and its hash.
 func TestUnprintableOutputIsEscaped(t *testing.T) {
 	require.Equal(t, "plain é 鍵\ttab", printable("plain é 鍵\ttab"))
 	require.Equal(t, `"a\x00b"`, printable("a\x00b"))
@@ -76,6 +78,8 @@ func TestUnprintableOutputIsEscaped(t *testing.T) {
 	require.NotEqual(t, printable(long), printable(long[:2999]+"y"), "the hash shows a change past the cut")
 }
 
+// For each name, pickMetrics prints the metric's type, or "absent". A name that ends with "=" also gets its
+// samples, in sorted order.
 func TestMetricsArePickedByName(t *testing.T) {
 	text := "# HELP a_total text\n# TYPE a_total counter\na_total{x=\"2\"} 1\na_total{x=\"1\"} 2\n# TYPE a_total_more gauge\na_total_more 3\n"
 	require.Equal(t, "a_total counter\nb absent\na_total_more gauge\na_total_more 3\n",

@@ -6,7 +6,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestScenarios runs the scripts on both servers.
+// TestScenarios runs each script in testdata/scenarios with Debian's programs and with ours. The outputs must
+// be equal, except at the steps that a script marks as differences.
 func TestScenarios(t *testing.T) {
 	all, err := LoadScenarios("testdata/scenarios")
 	require.NoError(t, err)

@@ -77,7 +77,8 @@ var slowCases = []slowCase{
 		}},
 }
 
-// Without -slow.runs, only our server plays the first case, once.
+// Our server must cope with each of slowCases, whereas the results of Debian's etcd are only logged for
+// comparison. Without -slow.runs, only the first case runs, once, and only with our server.
 func TestSlowProcesses(t *testing.T) {
 	testenv.Long(t)
 	cases, runs, servers := slowCases[:1], 1, map[string]string{"ours": ours(t)}

@@ -11,8 +11,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestMembersConnectOverSocketFiles: a peer URL may name a socket file in the members' working
-// directory, as in etcd 3.4. One of the three members is Debian's.
+// As in etcd 3.4, a peer URL may name a socket file in the members' working directory. For example,
+// unix://localhost:20001 is the file "localhost:20001". One of the three members is Debian's, and a put must
+// succeed through each of them.
 func TestMembersConnectOverSocketFiles(t *testing.T) {
 	where, err := os.MkdirTemp("", "s") // a short path: names of sockets are limited to about 100 bytes
 	require.NoError(t, err)

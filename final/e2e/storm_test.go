@@ -28,7 +28,9 @@ func (c *testCluster) weather(clients []string, faults ...storm.Fault) {
 // mixedClients leaves out leases and watches, because a storm would find the bugs that etcd 3.4.23 has there.
 var mixedClients = []string{"put", "txn", "get", "v2"}
 
-// TestMixedClusters kills leaders of both kinds, and partitions them from the others.
+// The test kills a leader of ours and one of Debian's, and also partitions each kind of leader from the other
+// members. Clients use the cluster meanwhile, and their results must not violate any guarantee that a storm
+// checks.
 func TestMixedClusters(t *testing.T) {
 	reference(t)
 	t.Parallel()

@@ -119,8 +119,9 @@ func identityOfOtherCA(t *testing.T, trustedCA string) identity {
 	return id
 }
 
-// On both servers, a v2 client that sends no password is treated as the user that its certificate names.
-// If that user does not exist, the client is a guest.
+// On both servers, a v2 client that sends no password is treated as the user that its certificate names. If
+// that user does not exist, the client is a guest. The keys do not exist, so the status 404 means that a read
+// was allowed, and 401 that it was refused.
 func TestV2UsersAuthenticateWithCertificates(t *testing.T) {
 	t.Parallel()
 	own, debian := ours(t), reference(t)

@@ -16,6 +16,8 @@ import (
 // After the trace files of all members have been merged, they show the path of a write through the cluster.
 func TestTraceFilesShowThePathOfAPut(t *testing.T) {
 	t.Parallel()
+
+	// None of the three members is started yet, because each needs a flag of its own.
 	c := launchCluster(t, "ooo", 3)
 	dir := t.TempDir()
 	for _, m := range c.Members() {
@@ -40,6 +42,7 @@ func TestTraceFilesShowThePathOfAPut(t *testing.T) {
 	}
 	events := trace.Merge(traces...)
 
+	// The put was sent to m2, which is node 2 in the trace.
 	const asked = 2
 	call := last(events, func(e trace.Event) bool { return e.Kind == trace.Call && e.Node == asked })
 	entry := last(events, func(e trace.Event) bool { return e.Kind == trace.Apply && e.Value == call.Value })
@@ -48,6 +51,9 @@ func TestTraceFilesShowThePathOfAPut(t *testing.T) {
 	require.EqualValues(t, asked, appended.Peer)
 	require.EqualValues(t, asked, answered.Node)
 	require.Less(t, call.Seq, appended.Seq)
+
+	// On every member, the entry must pass through these stages in order. The leader is the member that
+	// appended it.
 	for node := range uint64(3) {
 		node++
 		var seqs []uint64

@@ -157,10 +157,10 @@ func readV2Tree(dir string) (tree v2Tree, err error) {
 	return v2Tree{secondsLeft.ReplaceAllString(text, ""), saved.CurrentIndex}, nil
 }
 
-// v2 clients send requests to all members while one of ours is the leader, and after that leader has
-// been killed and restarted. Keys must expire, which requires our leader to propose the current time. As
-// in etcd 3.4, all members must interpret a certain key as a member's attributes. At the end, all
-// members must have the same tree and the same events.
+// Clients of the v2 API send requests to all members while one of ours is the leader, and after that leader
+// has been restarted. Keys must expire, which requires our leader to propose the current time. As in etcd 3.4,
+// writing a key that ends in /0/members/ID/attributes must rename that member. At the end, all members must
+// have the same tree and the same events.
 func TestV2TrafficInAMixedCluster(t *testing.T) {
 	reference(t)
 	for _, makes := range []string{"odd", "ood"} {

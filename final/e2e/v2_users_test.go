@@ -95,7 +95,8 @@ func TestV2UsersInADataDirectory(t *testing.T) {
 // doneBefore matches the response to a change that was sent again because the first response was lost.
 var doneBefore = regexp.MustCompile(`^409 .*(already (exists|enabled)|ungranted)`)
 
-// A change to the users through one member takes effect on all members.
+// A change to the users through one member takes effect on all members. The expected response is given as a
+// prefix, so "20" accepts both 200 and 201.
 func TestV2UsersInAMixedCluster(t *testing.T) {
 	t.Parallel()
 	reference(t)

@@ -45,6 +45,8 @@ func progress(rev int64) Response                      { return Response{Revisio
 
 var everything = Watch{Key: []byte{0}, RangeEnd: []byte{0}, StartRev: 2}
 
+// Check must find no violation in any of these streams. The first argument of events is the response's
+// revision, and a name such as a3 stands for the change of key a at revision 3.
 func TestGoodStreams(t *testing.T) {
 	from := func(rev int64) Watch {
 		w := everything
@@ -81,6 +83,8 @@ func TestGoodStreams(t *testing.T) {
 	}
 }
 
+// After a compaction at revision 4, a watch that needs earlier events may end without them, and an event at 4
+// may lack its prev_kv. An event at 5 must still have its prev_kv.
 func TestCompactionExcusesMissingEvents(t *testing.T) {
 	h := history(t)
 	h.Compacted(4)
@@ -99,7 +103,8 @@ func TestCompactionExcusesMissingEvents(t *testing.T) {
 	require.Equal(t, Faithful, violations[0].Guarantee)
 }
 
-// TestEachGuaranteeCanBeBroken checks streams that each break one guarantee.
+// TestEachGuaranteeCanBeBroken checks streams that each break one guarantee. Check must report that guarantee
+// and no other. A name such as a3 stands for the change of key a at revision 3.
 func TestEachGuaranteeCanBeBroken(t *testing.T) {
 	keyA := Watch{Key: []byte("a"), StartRev: 2}
 	keyZ := Watch{Key: []byte("z"), StartRev: 2} // This key has no events.
@@ -147,6 +152,8 @@ func TestEachGuaranteeCanBeBroken(t *testing.T) {
 		{Faithful, "prev_kv of another time", prevA, []Response{events(4, a2, withPrev(a3, a2), withPrev(a4, a2))}},
 	} {
 		h := history(t)
+
+		// These cases use a history that has been compacted at revision 4.
 		if c.name == "more after the end" ||
 			c.guarantee == Resumable && c.name != "ended by a compaction that never was" {
 			h.Compacted(4)
@@ -180,6 +187,8 @@ func TestACreatedKeyHasNoPrevKV(t *testing.T) {
 	require.Equal(t, Faithful, violations[0].Guarantee)
 }
 
+// The stream skips revision 3. The message says "response -1" because the missing event is found only at the
+// end.
 func TestAViolationExplainsItself(t *testing.T) {
 	violations := Check(history(t), everything, []Response{events(2, a2, b2), events(4, a4, c4)})
 	require.Equal(t, `watch 0, response -1: not reliable: left out: PUT "a" at 3`, fmt.Sprint(violations[0]))
