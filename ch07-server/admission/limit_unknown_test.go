@@ -35,6 +35,8 @@ func addUnknownFields(m protoreflect.Message, depth int) {
 	}
 }
 
+// Unknown protobuf fields must be removed from every kind of request, or a client could fill the log with them.
+// The second half checks that such a request is still served, using a request that needs no permission.
 func TestUnknownFieldsAreNotProposed(t *testing.T) {
 	notFromClients := []protoreflect.Name{
 		// The server creates these itself.

@@ -14,6 +14,8 @@ import (
 
 func started(t testing.TB) *member { return new(raftLog).start(t, 0) }
 
+// The last argument of write changes the auth store after the put has been checked, but before it is applied.
+// After an unrelated change, the put is proposed again and succeeds. After its permission was revoked, it fails.
 func TestAPermissionCanBeRevokedBeforeTheEntryIsApplied(t *testing.T) {
 	m := started(t)
 	m.makeAccounts()
@@ -95,8 +97,8 @@ func TestADeletedUserIsIdentifiedAgain(t *testing.T) {
 	require.ErrorIs(t, o.err, auth.ErrAuthOldRevision, "the token is refused because u was deleted, not x")
 }
 
-// Users must be able to sign in even if the auth store changes faster than a password can be checked. Only
-// a change to the user's own password matters. Any old token is ignored when a user signs in.
+// Users must be able to sign in even if the auth store changes faster than a password can be checked. Only a
+// change to the user's own password makes the attempt fail.
 func TestAUserSignsInWhileTheAuthStoreChanges(t *testing.T) {
 	m := started(t)
 	m.makeAccounts()
@@ -120,7 +122,8 @@ func TestAUserSignsInWhileTheAuthStoreChanges(t *testing.T) {
 	require.ErrorIs(t, o.err, auth.ErrAuthFailed, "the password was changed before the token was created")
 }
 
-// Regression S10: reads at old revisions are done before the proposal.
+// Regression S10: if a transaction both writes and reads an old revision, the member does that read before it
+// proposes the transaction. A compaction that comes between the proposal and its execution then does no harm.
 func TestRegression_S10_OldRevisionsAreReadBeforeTheProposal(t *testing.T) {
 	m := started(t)
 	for _, value := range []string{"old", "new"} { // revisions 2 and 3
@@ -146,19 +149,25 @@ func TestRegression_S10_OldRevisionsAreReadBeforeTheProposal(t *testing.T) {
 	require.NoError(t, o.err, "the revision had not been compacted yet when it was read")
 	require.Equal(t, "old", string(o.response.(*apply.TxnResponse).Responses[0].Range.Kvs[0].Value()))
 
+	// If k changes before the entry is applied, the comparison selects the failure branch, whose read has not
+	// been done. The entry then writes nothing, and the transaction is proposed again.
 	past.GetRequestRange().Revision = m.State.KV().Rev()
 	o = m.write(m.as(""), txn(), func() { m.commit(put("k", "changed")) })
 	require.NoError(t, o.err)
 	require.Len(t, o.proposed, 2, "the first entry took the other branch")
 	require.Equal(t, past.GetRequestRange().Revision+2, m.State.KV().Rev(), "only the second entry wrote")
+
+	// The key exists, with an empty value.
 	require.Equal(t, "", m.value("other"))
 
+	// If the revision has already been compacted, the transaction fails without being proposed.
 	compact()
 	o = m.write(m.as(""), txn())
 	require.ErrorIs(t, o.err, mvcc.ErrCompacted)
 	require.Empty(t, o.proposed)
 }
 
+// The quota is one byte, so no put fits. Deletions must still be accepted (regression Q2).
 func TestAFullDatabaseRaisesTheAlarmOnce(t *testing.T) {
 	m := new(raftLog).start(t, 1)
 	for range 2 {
@@ -192,11 +201,15 @@ func TestEtcd34CanApplyEveryEntry(t *testing.T) {
 	} {
 		require.NotContains(t, m.write(m.as(""), r).proposed[0].String(), "of 3.5")
 	}
+
+	// A lease without an ID must get one before the proposal, so that all members use the same ID.
 	o := m.write(m.as(""), &pb.InternalRaftRequest{LeaseGrant: &pb.LeaseGrantRequest{TTL: 10}})
 	require.NoError(t, o.err)
 	require.Positive(t, o.response.(*pb.LeaseGrantResponse).ID, "the member chooses an ID")
 }
 
+// This member accepts requests of up to 1,000 bytes, and only while at most 5,000 committed entries are waiting
+// to be applied.
 func TestOversizedAndExcessRequestsAreNotProposed(t *testing.T) {
 	m := started(t)
 	require.ErrorIs(t, m.write(m.as(""), put("k", strings.Repeat("v", 1000))).err, ErrRequestTooLarge)

@@ -113,6 +113,7 @@ const (
 	corrupt = pb.AlarmType_CORRUPT
 )
 
+// The arguments of Activate and Deactivate are the index of the Raft entry, the member ID and the alarm type.
 func TestAnAlarmLastsUntilItIsDeactivated(t *testing.T) {
 	m := newMember(t)
 	require.False(t, m.Active(nospace))
@@ -130,6 +131,7 @@ func TestAnAlarmLastsUntilItIsDeactivated(t *testing.T) {
 	require.Empty(t, m.onDisk())
 }
 
+// Alarms are sorted by type, and then by member ID. The expected IDs are in hexadecimal.
 func TestGetReturnsASortedCopy(t *testing.T) {
 	m := newMember(t)
 	for _, id := range []ids.ID{300, 2, 1 << 63, 40} {
@@ -258,6 +260,8 @@ func TestADamagedBucketIsRefused(t *testing.T) {
 	}
 }
 
+// The gauge of an alarm is 1 while the alarm is active, and 0 otherwise. That must also hold after Restore has
+// loaded the alarms of another database.
 func TestMetricsFollowTheAlarms(t *testing.T) {
 	gauge := func(id, at string) float64 {
 		var read dto.Metric

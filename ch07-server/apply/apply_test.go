@@ -206,6 +206,8 @@ func TestRangeSortsFiltersAndLimits(t *testing.T) {
 	for _, kv := range [][2]string{{"a", "3"}, {"b", "1"}, {"c", "2"}, {"a", "2"}} { // revisions 2 to 5
 		m.put(kv[0], kv[1])
 	}
+
+	// keys concatenates the keys in the response to r, and adds a plus sign if More is set.
 	keys := func(r *pb.RangeRequest) (out string) {
 		r.Key, r.RangeEnd = []byte("a"), []byte("z")
 		resp := m.get(r)
@@ -239,7 +241,8 @@ func TestRangeSortsFiltersAndLimits(t *testing.T) {
 	require.EqualValues(t, 5, resp.Kvs[0].ModRevision())
 }
 
-// If a request has a sort target but no sort order, the limit is applied before sorting, as in etcd 3.4.
+// If a request has a sort target but no sort order, only the first Limit+1 keys are read and sorted, as in etcd
+// 3.4. Here those are a, b and c, so d is missing from the result although it is the oldest key.
 func TestATargetWithoutAnOrderSortsTheFirstKeys(t *testing.T) {
 	m := newMember(t)
 	for _, key := range []string{"d", "c", "b", "a"} {
@@ -252,6 +255,8 @@ func TestATargetWithoutAnOrderSortsTheFirstKeys(t *testing.T) {
 	require.True(t, resp.More)
 }
 
+// Applying a request that this server does not support must panic and leave the consistent index alone, because
+// a member that skipped the entry could diverge from the others. Requests that change nothing are supported.
 func TestAnEntryThatCannotBeExecutedIsNeverSkipped(t *testing.T) {
 	m := newMember(t)
 	later := &pb.InternalRaftRequest{

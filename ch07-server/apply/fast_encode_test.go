@@ -12,8 +12,8 @@ import (
 	"insideetcd/ch01-intro/api/mvccpb"
 )
 
-// A long list of key-value pairs is sent straight from the buffer that it was read into. The bytes must be
-// the same as those that the generated encoder produces.
+// Pieces returns a long list of key-value pairs straight from the buffer that it was read into, and inPlace says
+// whether that is expected. In either case, the bytes must be the same as those from the generated encoder.
 func TestPiecesMatchTheEncoding(t *testing.T) {
 	m := newMember(t)
 	for i := range 40 {

@@ -11,6 +11,8 @@ import (
 	"insideetcd/ch01-intro/support/testenv"
 )
 
+// The transaction starts exactly at the limit of bytes read. Its first get exceeds the limit, so the second one
+// returns nothing. The put must still be executed, although it needs to read the old value.
 func TestATransactionThatReadsTooMuchStillWrites(t *testing.T) {
 	m := newMember(t)
 	m.put("a", "1")

@@ -84,9 +84,9 @@ func compareOf(key string) *pb.InternalRaftRequest {
 	return &pb.InternalRaftRequest{Txn: &pb.TxnRequest{Compare: []*pb.Compare{{Key: []byte(key)}}}}
 }
 
-// Permissions are checked twice: before a request is proposed, and when it is applied. The two results
-// differ where etcd 3.4 omits a check. Our server must make that check before the proposal, but must skip
-// it when applying the entry, so that all members agree.
+// Permissions are checked before a request is proposed, and again when it is applied. Each row ends with the
+// error that user u gets at apply, and then the error before the proposal. They differ where etcd 3.4 omits a
+// check (regression A2), which our server must also skip at apply so that all members agree.
 func TestPermissionsThatRequestsNeed(t *testing.T) {
 	key := func(k string) []byte { return []byte(k) }
 	for _, row := range []struct {
@@ -289,8 +289,9 @@ func TestCheckingAnEntryAllocatesNothing(t *testing.T) {
 	}))
 }
 
-// A transaction that changes keys, even deep inside nested transactions, must be refused when it is applied if and
-// only if the auth store has changed since the proposal. That is what etcd 3.4 does with the bound transaction.
+// When a transaction that writes is applied, it must be refused if and only if the auth store has changed since
+// the proposal. Nested transactions are not checked at that point, so BindToAuthRevision copies a nested write
+// to a place that is checked: a failure branch that never runs.
 func TestATxnIsRefusedIfItsAuthRevisionIsOld(t *testing.T) {
 	m := newGuardedMember(t)
 	p := permission{authStore: m.authStore, lessor: m.lessor}
@@ -326,6 +327,8 @@ func hiddenPut() *pb.TxnRequest {
 	return &pb.TxnRequest{Success: []*pb.RequestOp{nested}}
 }
 
+// BindToAuthRevision copies the nested put into the failure branch. That copy must neither run nor appear in the
+// response.
 func TestATxnBoundToAnAuthRevisionHasTheSameResponse(t *testing.T) {
 	m := newMember(t)
 	r := hiddenPut()

@@ -25,6 +25,8 @@ func (m *member) stored(key string) mvccpb.RawKeyValue {
 	return resp.Kvs[0]
 }
 
+// The key starts with the value "old" and lease 7. Each row is named after what the put keeps, and ends with the
+// expected value and lease.
 func TestAPutCanKeepTheValueOrTheLease(t *testing.T) {
 	for _, tc := range []struct {
 		name  string

@@ -21,7 +21,8 @@ func keysOf(resp *RangeResponse) (out string) {
 	return out
 }
 
-// The limit is applied after the keys have been filtered and sorted.
+// Each request has a limit of 1. The last column is the key that is returned, followed by a plus sign if the
+// response says that more keys match.
 func TestTheLimitIsAppliedAfterFilteringAndSorting(t *testing.T) {
 	m := newMember(t)
 	for _, kv := range [][2]string{{"c", "1"}, {"a", "3"}, {"b", "2"}, {"d", "0"}} { // revisions 2 to 5
@@ -67,6 +68,7 @@ func (v *countingView) Range(keys interval.Interval, o mvcc.RangeOptions) (mvcc.
 	return result, err
 }
 
+// With a limit of 2, the store must read only three of the five keys. The third shows whether there are more.
 func TestAPageOfAscendingKeysReadsOnlyOneKeyMore(t *testing.T) {
 	m := newMember(t)
 	for _, key := range []string{"e", "d", "c", "b", "a"} {

@@ -153,6 +153,8 @@ func TestTheRevisionsThatATransactionCanRead(t *testing.T) {
 		for _, writes := range []bool{false, true} {
 			now := m.kv.Rev()
 			ops := []*pb.RequestOp{opRev("k", rev)}
+
+			// Earlier iterations may have written, so 6 stands for the revision after the current one.
 			if rev > 5 {
 				ops = []*pb.RequestOp{opRev("k", now+1)}
 			}

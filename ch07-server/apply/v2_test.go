@@ -68,6 +68,9 @@ func (m *v2Member) event(r *pb.Request) *v2store.Event {
 // etcd 3.4.
 func TestTheFieldsOfAV2RequestChooseTheOperation(t *testing.T) {
 	yes, no := new(true), new(false)
+
+	// Each request finds /1/k with the value "old" at index 1. Error 101 is "Compare failed", 104 is "Not a
+	// directory", and 105 is "Key already exists".
 	for _, row := range []struct {
 		r    pb.Request
 		want string // the action, or the error code
@@ -184,6 +187,8 @@ func TestWhichPathsPublishAMember(t *testing.T) {
 			"%s must publish a member if and only if it does in etcd 3.4", row.path)
 		require.Equal(t, row.publishes, res.Resp == nil, row.path)
 		require.EqualValues(t, 2, m.tree.Index(), row.path)
+
+		// Published attributes are stored at their standard path, and not at the path in the request.
 		_, err := m.tree.Get(row.path, false)
 		require.Equal(t, row.publishes && row.path != membership.MemberAttributesStorePath(someMember),
 			v2store.IsKeyNotFound(err), row.path)

@@ -47,6 +47,8 @@ func TestRegression_S16_PowerFailureDuringAuthChanges(t *testing.T) {
 	for _, r := range log {
 		_ = m.apply(r)
 	}
+
+	// Three entries change nothing: the repeated grant, the second userAdd of u, and the sign-in.
 	require.Len(t, images, len(log)-3, "each entry that changes something is written")
 	for n, image := range images {
 		again := startOn(t, image)
@@ -81,6 +83,7 @@ func TestRegression_S17_PermissionsComeWithTheSnapshot(t *testing.T) {
 		require.NoError(t, m.writes("v", "m"))
 	}
 
+	// A snapshot can also turn authentication off.
 	off := newMember(t)
 	follower.be = off.be
 	require.NoError(t, follower.Restore())

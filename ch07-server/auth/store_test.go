@@ -18,6 +18,7 @@ import (
 )
 
 // The expected records are those that etcd 3.4.23 stored for the same requests, except for the password hash.
+// They are in hexadecimal, and the records of users and roles are protobuf messages.
 func TestUsersAndRolesAreStoredAsInEtcd(t *testing.T) {
 	m := newMember(t)
 	require.Equal(t, map[string]string{"auth/authRevision": "0000000000000001"}, m.onDisk())
@@ -38,7 +39,11 @@ func TestUsersAndRolesAreStoredAsInEtcd(t *testing.T) {
 	m.must(userAdd("u", "p"), grantRole("u", "b"))
 	u := m.onDisk()["authUsers/u"]
 	require.Regexp(t, "^0a0175123c243261243034[0-9a-f]+1a01622200$", u, "missing options must be stored as empty ones")
+
+	// The record has 3 bytes for the name, 62 for the hash, 3 for the role and 2 for the options.
 	require.Len(t, u, 2*(3+62+3+2))
+
+	// Deleting role b must remove it (1a0162) from the record of its user.
 	m.must(roleDelete("b"))
 	require.Equal(t, strings.TrimSuffix(u, "1a01622200")+"2200", m.onDisk()["authUsers/u"])
 	m.must(append(withRoot(), enable)...)
@@ -51,8 +56,9 @@ func TestUsersAndRolesAreStoredAsInEtcd(t *testing.T) {
 	require.EqualValues(t, 16, m.Revision(), "disabling again must change nothing")
 }
 
-// A grant in etcd 3.4 looks only at the first permission that starts with the same key, so the order of
-// such permissions matters. Its sort is not stable, and reorders them once there are more than 12.
+// After each grant, a role's permissions must be in the same order as in the reference model of etcd 3.4. The
+// order matters because a grant looks only at the first permission that starts with the same key. The sort in
+// etcd is not stable, and reorders such permissions once there are more than 12.
 func TestPermissionOrderMatchesTheModel(t *testing.T) {
 	m, state := newMember(t), model.New()
 	m.must(roleAdd("r"))
@@ -164,6 +170,7 @@ func TestPermissionsOfAUser(t *testing.T) {
 	require.False(t, m.HasRole("v", "low"))
 	require.False(t, m.HasRole("x", "low"))
 
+	// Changes to roles take effect immediately.
 	m.must(grant("odd", reading, "o", ""))
 	require.NoError(t, m.reads("u", "o", ""), "a permission of a role is valid for its users")
 	early := m.as("u")
@@ -189,6 +196,9 @@ func TestRegression_A1_TheWholeOpenIntervalIsChecked(t *testing.T) {
 	require.Equal(t, interval.New(key, open), Keys(key, open), "what is checked is what is executed")
 }
 
+// A token survives changes to its user's roles, but not a new password or the deletion of the user. The test
+// also checks how Identify treats a client certificate, which counts only if there is no token and Identify's
+// second argument is true.
 func TestTokensReflectChangesToUsers(t *testing.T) {
 	m := newMember(t)
 	m.must(withRoot()...)
@@ -199,6 +209,8 @@ func TestTokensReflectChangesToUsers(t *testing.T) {
 
 	token, err := m.Authenticate(At{Index: 44}, &pb.InternalAuthenticateRequest{Name: "u", SimpleToken: "secret"})
 	require.NoError(t, err)
+
+	// The fake provider returns the user, the index, the secret and the auth revision.
 	require.Equal(t, "u 44 secret 5", token)
 	ctx := WithCredentials(context.Background(), Credentials{Token: "u", CommonName: "root"})
 	who, err := m.Identify(ctx, true)
@@ -235,6 +247,8 @@ func TestTokensReflectChangesToUsers(t *testing.T) {
 	require.Nil(t, who, "no credentials")
 }
 
+// The table checks which passwords are accepted; bcrypt uses only the first 72 bytes of a password. A successful
+// check returns the stored hash, with which HasPassword can later tell whether the password has been set again.
 func TestPasswords(t *testing.T) {
 	m := newMember(t)
 	long := strings.Repeat("x", 100)
@@ -289,6 +303,8 @@ func TestABcryptHashDependsOnItsEntryAlone(t *testing.T) {
 		require.NoError(t, bcrypt.CompareHashAndPassword(hash, password), "%q %q", password, salt)
 		require.Error(t, bcrypt.CompareHashAndPassword(hash, append([]byte("!"), password...)))
 	}
+
+	// The hash records its cost, and NewStore refuses a cost that bcrypt does not allow.
 	cost, err := bcrypt.Cost(bcryptHash("p", 5, [16]byte{}))
 	require.NoError(t, err)
 	require.Equal(t, 5, cost)
@@ -312,6 +328,8 @@ func TestNoPasswordAndNoHashIsLogged(t *testing.T) {
 	require.NotContains(t, log.String(), "$2a$")
 }
 
+// Each pair is a key and a range end. CheckPermission, which runs before a grant is proposed, must refuse an
+// empty key and an empty range. An empty end means a single key, and the end "\x00" means no upper bound.
 func TestEmptyPermissionsAreNotProposed(t *testing.T) {
 	require.ErrorIs(t, CheckPermission(nil), ErrPermissionNotGiven)
 	for _, pair := range [][2]string{{"", ""}, {"", "\x00"}, {"", "b"}, {"b", "b"}, {"b", "a"}} {

@@ -83,6 +83,8 @@ func TestSignedTokensCarryNameAndRevision(t *testing.T) {
 		who, ok := p.Info(context.Background(), token, 99)
 		require.True(t, ok, spec)
 		require.Equal(t, &Info{Username: "al", Revision: 41}, who, "the revision at which it was signed")
+
+		// Flipping a bit in any character must make the token invalid.
 		for i := range len(token) {
 			broken := token[:i] + string(token[i]^1) + token[i+1:]
 			if who, ok := p.Info(context.Background(), broken, 99); ok {
@@ -207,6 +209,8 @@ func FuzzSignedTokens(f *testing.F) {
 	})
 }
 
+// Each row is an invalid value of --auth-token, with a part of the expected error. The checks after the table
+// cover valid values and the TTLs of their tokens.
 func TestAuthTokenOptions(t *testing.T) {
 	for _, row := range []struct{ spec, want string }{
 		{"foo", `token type "foo" is neither simple nor jwt`},

@@ -44,6 +44,7 @@ func sign(t *testing.T, p TokenProvider, user string, index uint64) string {
 	return token
 }
 
+// owner returns the name of the user that token belongs to, or "" if the token is not valid.
 func owner(p TokenProvider, token string) string {
 	who, ok := p.Info(context.Background(), token, 7)
 	if !ok {
@@ -102,6 +103,8 @@ func TestATokenLivesAsLongAsItIsUsed(t *testing.T) {
 	})
 }
 
+// InvalidateUser invalidates the tokens of one user, and Disable invalidates all tokens. A disabled provider
+// must not store new tokens either (invariant 1 of simpleTokens).
 func TestChangesThatInvalidateTokens(t *testing.T) {
 	s := enabledTokens(0)
 	al, al2, bo := sign(t, s, "al", 1), sign(t, s, "al", 2), sign(t, s, "bo", 3)
@@ -143,6 +146,8 @@ func TestATokenIssuedByAnotherMember(t *testing.T) {
 		require.Equal(t, "", owner(s, token))
 	}
 	require.Equal(t, 2, behind.caughtUp, "a malformed token costs nothing")
+
+	// A member that cannot catch up refuses the token.
 	behind.err = errors.New("no leader")
 	require.Equal(t, "", owner(s, s.NewSecret()+".99"))
 }

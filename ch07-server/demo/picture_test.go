@@ -23,6 +23,8 @@ func lastFrame(t *testing.T, play func(lang.Story) error, state any) string {
 	return out.String()
 }
 
+// A scene both prints and draws the steps (hops) that a put takes through the server. The drawing, a waterfall
+// chart, must agree with the text on the number of hops, the revision and the position in the source code.
 func TestTheWaterfallHasThePrintedHops(t *testing.T) {
 	var w trail.Waterfall
 	printed := lastFrame(t, traceOf("put").Play, &w)
@@ -38,6 +40,8 @@ func TestTheWaterfallHasThePrintedHops(t *testing.T) {
 	require.Contains(t, printed, fmt.Sprintf("%s:%d  %s", w.Code.File, w.Code.Line, w.Code.Function))
 }
 
+// The compaction scene prints a line and draws a frame for each entry. The two must agree on the entry's index,
+// the revision and the result.
 func TestTheFramesHaveThePrintedEntries(t *testing.T) {
 	var out strings.Builder
 	var picture lang.Picture
@@ -56,6 +60,8 @@ func TestTheFramesHaveThePrintedEntries(t *testing.T) {
 	}
 }
 
+// If the state in a frame contradicts its caption, the caption is replaced by the sentence in differs, which
+// blames a planted bug. These scenes were recorded without such a bug, so they must not contain that sentence.
 func TestOnlyPlantedBugsContradictACaption(t *testing.T) {
 	for _, name := range []string{"auth", "full", "members", "open", "replace", "start", "v2"} {
 		recording, err := os.ReadFile("../book/recordings/" + name + ".json")
@@ -64,6 +70,8 @@ func TestOnlyPlantedBugsContradictACaption(t *testing.T) {
 	}
 }
 
+// Both captions expect the result "OK". The second put fails instead, so its frame must replace the caption with
+// the sentence in differs, and name the contradicting field under "wrong".
 func TestAFrameFlagsTheFactThatContradictsItsCaption(t *testing.T) {
 	var picture lang.Picture
 	succeeds := caption{Request: "put", EN: "The put succeeds.", Expect: facts{"result": "OK"}}

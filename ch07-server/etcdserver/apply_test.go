@@ -50,6 +50,8 @@ func TestEveryKindOfEntryMovesTheConsistentIndex(t *testing.T) {
 func TestAnEntryInTheDatabaseIsNotExecutedAgain(t *testing.T) {
 	m := newManualServer(t, quietConfig(t))
 	m.commit(m.join())
+
+	// Pretend that entry 2 is in the database. Its key must then stay absent, because the put is skipped.
 	m.KV().SetConsistentIndex(2)
 	m.commit(entryPut(t, 0, "k", "in the database already"))
 	require.Equal(t, "<none>", valueOf(t, m.EtcdServer, "k"))
@@ -138,6 +140,8 @@ func (h *recordingHandler) waitApplied(index uint64) error {
 // loop waits for the apply loop before it continues.
 func TestTheRaftLoopWaitsForConfChanges(t *testing.T) {
 	m := newManualServer(t, quietConfig(t))
+
+	// Entry 1 is a conf change. The Raft loop must pass on all three entries, and then wait for entry 1.
 	entries := m.save(m.join(), raftpb.Entry{}, m.publish())
 	h := &recordingHandler{r: m.r}
 	require.ErrorIs(t, m.r.handle(raft.Ready{CommittedEntries: entries}, h), ErrStopped,
@@ -244,6 +248,8 @@ func TestTheLeaderContinuesWithoutAFollowerWhoseDatabaseStalls(t *testing.T) {
 	})
 }
 
+// The leader's apply loop stalls for three seconds, so its queue fills up. The puts must wait instead of
+// failing.
 func TestProposalsWaitForALeaderWhoseDatabaseIsSlow(t *testing.T) {
 	withStallingApply(t, func(t *testing.T, leader *EtcdServer, followers []*EtcdServer, stall stallFunc) {
 		began := time.Now()

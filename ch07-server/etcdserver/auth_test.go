@@ -145,6 +145,8 @@ func TestRequestsNeedAUserWithPermission(t *testing.T) {
 	put(t, s, "secret", "not of u")
 }
 
+// Root may list all users and roles, whereas u may see only its own account and role. The second half takes away
+// the permission, role, password and account of u in turn, and then checks the auth status.
 func TestUsersAndRolesAreListed(t *testing.T) {
 	s := started(t, withAuth(config(t.TempDir())))
 	makeAccounts(t, s)
@@ -190,6 +192,8 @@ func TestUsersAndRolesAreListed(t *testing.T) {
 	status, err := s.AuthStatus(root, &pb.AuthStatusRequest{})
 	require.NoError(t, err)
 	require.True(t, status.Enabled)
+
+	// The auth revision starts at 1. There were 7 changes in makeAccounts, and 5 in this test.
 	require.EqualValues(t, 13, status.AuthRevision)
 	_, err = s.RoleGrantPermission(root, &pb.AuthRoleGrantPermissionRequest{Name: "root"})
 	require.ErrorIs(t, err, auth.ErrPermissionNotGiven)
@@ -262,6 +266,8 @@ func (o *changeBeforePut) before(r *pb.InternalRaftRequest) {
 	}
 }
 
+// The auth store changes after a put has been checked, but before it is applied. If the change is unrelated, the
+// put must succeed and be executed only once. If its user has lost the permission, the put must fail.
 func TestAPermissionCanBeRevokedBetweenCheckAndApply(t *testing.T) {
 	for _, row := range []struct {
 		name string
@@ -296,7 +302,8 @@ func TestAPermissionCanBeRevokedBetweenCheckAndApply(t *testing.T) {
 	}
 }
 
-// The member that receives a call may not know yet that authentication is on.
+// Authentication is enabled after a put has been accepted, but before it is applied. The put must then succeed
+// only for u, who has the root role, and fail both for an anonymous caller and for v, who has no role.
 func TestAuthenticationIsEnabledBetweenCheckAndApply(t *testing.T) {
 	for _, row := range []struct {
 		user string
@@ -326,8 +333,8 @@ func TestAuthenticationIsEnabledBetweenCheckAndApply(t *testing.T) {
 	}
 }
 
-// Regression A4: the keys of a lease are shown only to users who may read
-// them.
+// Regression A4: the keys of a lease are shown only to users who may read them. Listing leases, and renewing,
+// revoking or using one, also need permission for their keys. User u has it for lease 7, but not for lease 8.
 func TestRegression_A4_LeasesShowKeysToUsersWhoMayReadThem(t *testing.T) {
 	s := started(t, withAuth(config(t.TempDir())))
 	grant(t, s, 7, 1000)
@@ -396,6 +403,8 @@ func TestRegression_S17_AFollowerUsesThePermissionsInItsSnapshot(t *testing.T) {
 			Role: "a", Key: []byte("k"), RangeEnd: []byte("n"),
 		})
 		require.NoError(t, err)
+
+		// Write enough entries that the lagging member will need a snapshot.
 		for range 40 {
 			require.NoError(t, putAs(t, leader, "u", "x"))
 		}
@@ -462,6 +471,8 @@ func TestRegression_S16_AuthChangesAreReplayedAfterACrash(t *testing.T) {
 	require.NoError(t, err)
 	again.apply(entries...)
 	require.True(t, again.AuthStore().Enabled())
+
+	// The auth revision starts at 1, and counts two users, two distinct grants and one role.
 	require.EqualValues(t, 6, again.AuthStore().Revision())
 	require.Equal(t, m.KV().Rev(), again.KV().Rev())
 	want, err := m.Backend().Hash(nil)
@@ -504,6 +515,8 @@ func TestASnapshotWithANewPasswordInvalidatesTokens(t *testing.T) {
 		time.Sleep(20 * time.Second)
 		_, err = leader.UserChangePassword(as(t, root), &pb.AuthUserChangePasswordRequest{Name: "u", Password: "new"})
 		require.NoError(t, err)
+
+		// Write enough entries that the lagging member will need a snapshot.
 		for range 40 {
 			require.NoError(t, putAs(t, leader, root, "x"))
 		}

@@ -98,6 +98,8 @@ func TestRegression_L7_LeasesWorkAfterAnElectionDuringASnapshot(t *testing.T) {
 	})
 }
 
+// Regression L8: a checkpoint records how much time a lease has left, and a renewal clears it. A new leader that
+// has not yet applied that change must not use the old checkpoint, or the lease would expire too early.
 func TestRegression_L8_ANewLeaderIgnoresACheckpointThatWasCleared(t *testing.T) {
 	inBrakedCluster(t, func(t *testing.T, c *brakedCluster) {
 		grant(t, c.leader, 7, 60)
@@ -119,8 +121,9 @@ func TestRegression_L8_ANewLeaderIgnoresACheckpointThatWasCleared(t *testing.T) 
 	})
 }
 
-// The member leads in one term, then follows, and leads again, all before it applies the first entry
-// of the earlier term. That entry must not make its lessor the primary.
+// A member leads in one term, then follows, and leads again, all before it applies the first entry of the
+// earlier term. That entry must not make its lessor the primary, which is the lessor that counts down leases.
+// Until the lessor is the primary, it reports a lease's remaining time as Forever.
 func TestOnlyTheFirstEntryOfTheCurrentTermPromotesTheLessor(t *testing.T) {
 	inBrakedCluster(t, func(t *testing.T, c *brakedCluster) {
 		grant(t, c.leader, 7, 60)

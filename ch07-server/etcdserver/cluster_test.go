@@ -207,8 +207,9 @@ func TestAMemberJoinsAndLeaves(t *testing.T) {
 	})
 }
 
-// A member can lose its leadership between checking it and looking up the lease. It must not report
-// the remaining time of a demoted lessor, which is 292 years.
+// A member can lose its leadership after it has checked that it leads, but before it looks up a lease. Its
+// lessor has then been demoted, and gives every lease 292 years. The member must return an error instead of that
+// time.
 func TestADemotedLessorReportsNoTimeToLive(t *testing.T) {
 	inCluster(t, 1, func(t *testing.T, _ *testCluster, members []*EtcdServer) {
 		leader := members[0]
@@ -283,6 +284,8 @@ func TestRegression_L1_ADeposedLeaderRevokesNothing(t *testing.T) {
 	})
 }
 
+// Only the leader can transfer the leadership, and only to a member that exists. A leader that is stopped
+// cleanly transfers its leadership first.
 func TestLeadershipIsTransferred(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c *testCluster, members []*EtcdServer) {
 		leader, followers := leaderOf(members)
@@ -411,7 +414,8 @@ func TestMembersThatStartTogetherElectEarly(t *testing.T) {
 	require.GreaterOrEqual(t, quickest(false, 3), timeout)
 }
 
-// A member may become the leader while it forwards a request to the leader.
+// All members receive a renewal while there is no leader, so each waits in order to forward it. The member that
+// wins the election must notice that, and renew the lease itself instead of waiting for a timeout.
 func TestNewLeaderRenewsLeasesImmediately(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c *testCluster, members []*EtcdServer) {
 		leader, _ := leaderOf(members)

@@ -60,8 +60,9 @@ func TestACorruptMemberIsDetected(t *testing.T) {
 	})
 }
 
-// Until its data has been checked, a member must neither vote nor campaign. Here it has only one peer
-// to compare with, so it waits in order to ask again, and that peer needs its vote to elect a leader.
+// Until its data has been checked, a member must neither vote nor campaign. The damaged member has only one peer
+// to compare hashes with, so it waits and compares again before it stops. Meanwhile, that peer must remain
+// without a leader, because an election would need the damaged member's vote.
 func TestRegression_S19_AMemberWithChangedDataTakesNoPartInElections(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c *testCluster, members []*EtcdServer) {
 		put(t, members[0], "k", "honest")

@@ -13,8 +13,8 @@ import (
 	"insideetcd/ch05-wal-snap/wal"
 )
 
-// If --data-dir points inside a member's data directory, the server refuses to start. If it points to the
-// parent of one, the server logs a warning.
+// If --data-dir points inside a member's data directory, the server refuses to start. If it points to the parent
+// of one, the server logs a warning. The server also warns if other users can read the directory.
 func TestADataDirectoryThatIsOneLevelOff(t *testing.T) {
 	above := t.TempDir()
 	whole := filepath.Join(above, "m1")
@@ -59,6 +59,8 @@ func TestAnEmptyLogDirectoryIsNotMistakenForADataDirectory(t *testing.T) {
 	cfg := quietConfig(t)
 	cfg.DedicatedWALDir = filepath.Join(cfg.DataDir, "wal")
 	require.NoError(t, os.MkdirAll(cfg.DedicatedWALDir, 0o700))
+
+	// The first start finds the log directory empty, and the second finds a log in it.
 	for range 2 {
 		s, err := NewServer(cfg)
 		require.NoError(t, err)

@@ -18,6 +18,8 @@ import (
 	"insideetcd/ch01-intro/support/trace/trail"
 )
 
+// A hop is one step that a request takes through the server. Each expected line names a goroutine, and the steps
+// that the put takes in it. Every hop must also name the function that contains its source line.
 func TestAPutIsTracedFromItsCallToItsResult(t *testing.T) {
 	recorder := &trail.Recorder{Member: "m"}
 	cfg := config(t.TempDir())
@@ -41,7 +43,9 @@ func TestAPutIsTracedFromItsCallToItsResult(t *testing.T) {
 	}
 }
 
-// The hops on different members are linked by the request's entry, or by its heartbeat in the case of a read.
+// Each request is sent to the leader, and the two strings list the steps (hops) that it must take on the leader
+// and on each follower. The hops on different members are linked by the request's entry, or by its heartbeat in
+// the case of a read.
 func TestARequestIsTracedThroughAllMembers(t *testing.T) {
 	var recorders []*trail.Recorder
 	configure := func(cfg ServerConfig) ServerConfig {

@@ -13,6 +13,8 @@ import (
 	"insideetcd/ch07-server/membership"
 )
 
+// The new member is named b, and planned is its --initial-cluster flag. By comparing those URLs with the running
+// cluster's, it must find its own ID, self, or fail with the error in the last column.
 func TestNewMemberFindsItselfByItsURLs(t *testing.T) {
 	running := &peerCluster{id: 7, members: []*membership.Member{
 		{ID: 1, RaftAttributes: membership.RaftAttributes{PeerURLs: []string{"http://127.0.0.1:1"}}},
@@ -119,6 +121,7 @@ func TestNewMemberAsksTheNextPeerIfOneDoesNotKnowIt(t *testing.T) {
 	require.EqualValues(t, 3, self.ID)
 }
 
+// The map gives a part of the expected error for each cluster version, or "" if the member may join.
 func TestNewMemberRefusesAClusterThatItCannotServe(t *testing.T) {
 	for version, want := range map[string]string{
 		"3.4.0": "", "3.3.0": "", "3.0.0": "",
@@ -139,7 +142,8 @@ func TestNewMemberRefusesAClusterThatItCannotServe(t *testing.T) {
 	}
 }
 
-// A member that has run before and lost its data directory must not vote again.
+// A member that has run before and lost its data directory must not vote again. It knows that it has run if a
+// peer lists client URLs for it. If the peer lists none or cannot be reached, the member may start.
 func TestAMemberIsNotBootstrappedTwice(t *testing.T) {
 	cfg := joinConfig()
 	self := &membership.Member{ID: 2}

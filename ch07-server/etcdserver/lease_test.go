@@ -93,11 +93,14 @@ func TestAnExpiredLeaseIsRevokedAndARenewedOneIsNot(t *testing.T) {
 	require.NoError(t, err)
 	require.EqualValues(t, 1000, ttl)
 	require.Eventually(t, func() bool { return get(t, s, "short") == "<none>" }, waitLimit, 10*time.Millisecond)
+
+	// This key still exists, with an empty value.
 	require.Equal(t, "", get(t, s, "long"))
 }
 
-// Regression Q2: a full database refuses requests that need space, and no
-// others.
+// Regression Q2: a full database refuses puts and lease grants, but still allows reads, deletions and
+// compactions. The alarm survives a restart (regression M5) and a defragmentation, and lasts until it is
+// deactivated.
 func TestRegression_Q2_NoSpaceStopsWritesOnly(t *testing.T) {
 	cfg := config(t.TempDir())
 	cfg.QuotaBackendBytes = 1 << 20
@@ -137,8 +140,8 @@ func TestRegression_Q2_NoSpaceStopsWritesOnly(t *testing.T) {
 	require.Empty(t, s.Alarms())
 }
 
-// A renewal of an expired lease returns when the lease is revoked. Until then it holds a connection
-// to the leader, so it must not wait for all the leases that expired before.
+// A request to renew an expired lease returns only when that lease has been revoked. The request holds a
+// connection to the leader meanwhile, so it must not also wait for the 600 leases that expired earlier.
 func TestALateRenewalDoesNotWaitForOtherExpiredLeases(t *testing.T) {
 	inClusterOf(t, 3, withoutSnapshots, func(t *testing.T, _ *testCluster, members []*EtcdServer) {
 		const earlier, late = 600, 1000 // the lessor offers 500 at a time

@@ -26,8 +26,9 @@ import (
 	"insideetcd/ch07-server/membership"
 )
 
-// Member 3 has no entry from a leader in its log, and receives a message from member 2. It uses the
-// responses of its peers to decide whether it has run before.
+// Member 3 has no entry from a leader in its log, and receives a message from member 2, the sender. It asks its
+// peers for their member lists, where nil means no response. If a list has client URLs for member 3, then member
+// 3 has run before, because a member publishes them when it starts.
 func TestPeersRevealWhetherAMemberHasRunBefore(t *testing.T) {
 	const at1, at2 = "http://m1:2380", "http://m2:2380"
 	knows := func(clientURLs ...string) *peerCluster {

@@ -113,7 +113,9 @@ func TestARemovedMemberStillAcknowledges(t *testing.T) {
 	})
 }
 
-// Regression M4: a majority must be connected after the change, not all members.
+// Regression M4: a change of members requires only that a majority is connected afterward, not that all members
+// are. The last three columns are the expected errors for adding a voter, adding a learner, and removing the
+// last voter in the list, which is disconnected unless all voters are connected.
 func TestRegression_M4_ALostMemberCanBeReplaced(t *testing.T) {
 	for _, c := range []struct {
 		voters, connected  int // both counts include this member
@@ -256,6 +258,7 @@ func TestAFollowerRepeatsItsRequestToTheLeader(t *testing.T) {
 	require.EqualValues(t, 60, ttl)
 	require.Equal(t, 2, asked)
 
+	// A member that has become the leader itself sends no request.
 	m.r.lead.Store(uint64(m.ID()))
 	_, err = m.askOnce(t.Context(), nil)
 	require.ErrorIs(t, err, ErrNoLeader, "no member asks itself over the network")
@@ -266,6 +269,8 @@ func TestALeaseRequestWaitsForApply(t *testing.T) {
 	m, _ := newMemberAmong(t)
 	m.r.lead.Store(uint64(m.ID()))
 	m.r.committedIndex.Store(m.AppliedIndex() + 1)
+
+	// The context is already canceled, so RenewHere returns that error if it waits.
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	_, err := m.RenewHere(ctx, 7)
@@ -329,6 +334,8 @@ func TestASnapshotCarriesLeasesAlarmsAndMembers(t *testing.T) {
 		time.Sleep(keepLogAfterSnapshot)
 		require.Zero(t, inTransit())
 
+		// The member must keep working with the state that it has received: it saves a snapshot of its own, and
+		// records a later removal in the new database.
 		alarm.Action = pb.AlarmRequest_DEACTIVATE
 		_, err = leader.Alarm(t.Context(), alarm)
 		require.NoError(t, err)

@@ -31,6 +31,8 @@ func TestAMemberStopsWhenItsDataDirectoryIsDeleted(t *testing.T) {
 	})
 }
 
+// A timeout is blamed on a lost connection only if the request depended on that connection. A follower depends
+// on its connection to the leader, and the leader on its connections to a majority.
 func TestATimeoutBlamesAConnectionThatWasLost(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c *testCluster, members []*EtcdServer) {
 		leader, followers := leaderOf(members)

@@ -11,6 +11,9 @@ import (
 	"insideetcd/ch03-etcdraft/raftpb"
 )
 
+// The sender drops an acknowledgment if a later one in the same Ready supersedes it, and drops messages to
+// removed members (9 here). It puts snapshots in a separate queue, and reports them as failed if that queue is
+// full.
 func TestEveryMessageOfAReadyIsSentOnce(t *testing.T) {
 	var sent []raftpb.Message
 	lost := map[uint64]int{}
@@ -113,6 +116,8 @@ func TestEntriesThatCannotBeSavedAreNotApplied(t *testing.T) {
 	require.Len(t, m.r.applyq.take().entries, 1, "invariant 1: only durable entries are applied")
 }
 
+// Heartbeats are due every 100 ms, and count as late by however much the gap between two of them exceeds 200 ms.
+// Each row has the recipient, the term, the time of sending and the expected lateness.
 func TestLateHeartbeatsAreNoticed(t *testing.T) {
 	h := newHeartbeats(100 * time.Millisecond)
 	begin := time.Now()

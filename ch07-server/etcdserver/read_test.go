@@ -124,6 +124,8 @@ func TestRegression_R1_OnlyAResponseToThisRoundCounts(t *testing.T) {
 	})
 }
 
+// A round is the series of ReadIndex requests that is sent for one batch of reads. A response to the first
+// request must complete the read, even if the request has been repeated in the meantime.
 func TestALateResponseToTheSameRoundCounts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, node := silent(t)
@@ -154,7 +156,7 @@ func TestRegression_R2_ALeaderChangeEndsTheRound(t *testing.T) {
 	})
 }
 
-// The round after a leader change asks the new leader.
+// A change of leader fails only the reads that are in progress. A read that begins afterward must succeed.
 func TestALeaderChangeEndsOneRoundOnly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, node := silent(t)
@@ -199,6 +201,7 @@ func TestAReaderDoesNotJoinARoundThatHasBegun(t *testing.T) {
 	})
 }
 
+// A read that gets no response ends when it times out, when its caller cancels it, or when the server stops.
 func TestAReadWithoutAResponseTimesOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, _ := silent(t)

@@ -10,7 +10,8 @@ import (
 	"insideetcd/ch07-server/membership"
 )
 
-// A new voter counts toward every majority, so a learner may be promoted only when it has nearly the whole log.
+// A new voter counts toward every majority, so a learner may be promoted only when it has 90% of the log. The
+// leader has 1,000 entries, and at(n) says that learner 6 has n of them.
 func TestWhichLearnersCanBePromoted(t *testing.T) {
 	unheard, newLearner := learner(5), learner(6)
 	unheard.Name = ""

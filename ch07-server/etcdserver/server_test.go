@@ -221,6 +221,8 @@ func TestADataDirectoryInUseIsRefusedAndUnharmed(t *testing.T) {
 	require.Equal(t, "v", get(t, s, "k"))
 }
 
+// A member that was stopped before it wrote its first entry can start again as a new member, but only with the
+// same configuration.
 func TestALogThatWasCreatedButNeverUsedStartsOver(t *testing.T) {
 	cfg := config(t.TempDir())
 	s, err := NewServer(cfg) // creates the files, writes no entry
@@ -236,8 +238,8 @@ func TestALogThatWasCreatedButNeverUsedStartsOver(t *testing.T) {
 	require.EqualValues(t, 2, put(t, s, "k", "v"))
 }
 
-// After a power failure the first entry may be in the log without the
-// HardState that was written with it.
+// After a power failure, the first entry may be in the log without the HardState that was written with it. The
+// member must then start as if it were new.
 func TestALogWithHalfOfItsFirstWriteStartsOver(t *testing.T) {
 	cfg := config(t.TempDir())
 	started(t, cfg).Stop()
@@ -305,6 +307,7 @@ func trim(t testing.TB, dir string) {
 	require.NoError(t, os.Truncate(tail(t, dir), end))
 }
 
+// A put that is waiting for a leader must return when the caller's deadline passes.
 func TestAProposalWithoutALeaderCanBeCanceled(t *testing.T) {
 	s, err := NewServer(config(t.TempDir())) // never started: no leader
 	require.NoError(t, err)
@@ -359,6 +362,8 @@ func lastEntry(t testing.TB, dir string) (file string, offset int64) {
 	return file, offset
 }
 
+// A crash can leave an incomplete record at the end of the log. The member must start without that record, and
+// keep a copy of the damaged file with the suffix .broken.
 func TestATornTailIsRepaired(t *testing.T) {
 	cfg := config(t.TempDir())
 	s := started(t, cfg)

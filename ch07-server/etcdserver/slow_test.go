@@ -152,8 +152,9 @@ func (c *slowCluster) requireWrites(members []slowMember) {
 	}
 }
 
-// events lists the situations that a cluster must get through while slow of its members have slow disks. Each play
-// function returns the members that must accept writes afterward, and the time at which the event began.
+// events lists the situations that a cluster must get through while some of its members have slow disks. The
+// parameter slow is the number of those members. Each play function returns the members that must accept writes
+// afterward, and the time at which the event began.
 var events = []struct {
 	name string
 	play func(c *slowCluster, speed syncs, slow int) ([]slowMember, time.Time)
@@ -202,6 +203,8 @@ func TestSlowDisksAndLinks(t *testing.T) {
 		for _, roundTrip := range []time.Duration{0, 100 * ms, 600 * ms} {
 			for _, event := range events {
 				cell++
+
+				// An ordinary run tries only every 23rd combination, to save time.
 				if cell%23 != 0 && !testenv.All() {
 					continue
 				}
@@ -233,8 +236,9 @@ func TestALeaderIsElectedAlthoughEverySyncIsSlow(t *testing.T) {
 	})
 }
 
-// From time to time, the leader's disk falls an election timeout behind the others, and the leader
-// transfers its leadership.
+// With random sync times, the leader's disk eventually falls an election timeout behind the others, and the
+// leader transfers its leadership. The test writes until the term changes, and writes must still succeed
+// afterward.
 func TestALeadershipTransferCompletesAlthoughEverySyncIsSlow(t *testing.T) {
 	inSlowCluster(t, 0, func(c *slowCluster) {
 		members := c.running()

@@ -93,6 +93,8 @@ func TestAFollowerWithAStuckDiskRespondsAndDoesNotCampaign(t *testing.T) {
 	})
 }
 
+// While the leader's disk is stuck, the two followers form a majority, so writes and reads through them must
+// succeed without delay. The puts store an empty value, so "" means that the key exists.
 func TestFollowersContinueWhileTheLeadersDiskIsSlow(t *testing.T) {
 	withDisks(t, func(t *testing.T, members []*EtcdServer, stick func(*EtcdServer) *stuckDisk) {
 		leader, others := leaderOf(members)
@@ -128,6 +130,8 @@ func TestAnExpiredLeaseIsRevokedByExactlyOneEntry(t *testing.T) {
 		}
 		put(t, leader, "k", "v") // this is committed after all the entries that were waiting
 		require.Nil(t, leader.machine.Lessor().Lookup(7))
+
+		// Subtract one entry for the put.
 		require.EqualValues(t, 1, leader.CommittedIndex()-before-1, "exactly one entry must revoke the lease")
 	})
 }

@@ -59,7 +59,8 @@ func TestASnapshotIsSavedAfterSnapshotCountEntries(t *testing.T) {
 	require.NoError(t, m.Err())
 }
 
-// Large entries are not kept in memory until there are SnapshotCount of them.
+// A snapshot is also due when the entries since the last one add up to snapshotBytes, however few they are. The
+// test sets that count 2,000 bytes below the limit, so the second put of 1,000 bytes triggers a snapshot.
 func TestASnapshotIsSavedAfterEnoughBytes(t *testing.T) {
 	cfg := quietConfig(t)
 	m := newManualServer(t, cfg)
@@ -90,7 +91,8 @@ func TestFewLargeEntriesAreKeptAfterASnapshot(t *testing.T) {
 	require.EqualValues(t, 11, first, "only entries 11 to 18 fit within catchUpBytes")
 }
 
-// The first snapshot is saved early, so that a new member receives the whole log only while the log is short.
+// The first snapshot is saved after SnapshotCatchUpEntries (5) entries instead of SnapshotCount (20), so that a
+// new member receives the whole log only while the log is short.
 func TestTheFirstSnapshotComesEarly(t *testing.T) {
 	cfg := quietConfig(t)
 	cfg.SnapshotCount, cfg.SnapshotCatchUpEntries = 20, 5
@@ -150,6 +152,8 @@ func (h blockingLog) Handle(_ context.Context, r slog.Record) error {
 	return nil
 }
 
+// The first snapshot, at entry 11, is held up while it is being saved. The snapshot that becomes due at entry 22
+// must be skipped, and be taken at the next entry instead.
 func TestOneSnapshotAtATime(t *testing.T) {
 	cfg := quietConfig(t)
 	cfg.SnapshotCount = 10
@@ -169,8 +173,8 @@ func TestOneSnapshotAtATime(t *testing.T) {
 	require.Equal(t, []string{snap.FileName(manualTerm, 11), snap.FileName(manualTerm, 23)}, snapshotFiles(t, cfg))
 }
 
-// A slightly late follower receives entries, not a snapshot: the last 5000 are
-// kept.
+// After a snapshot, the last 5,000 entries stay in memory, so that a follower that is slightly behind can
+// receive entries instead of a snapshot.
 func TestTheRaftLogIsCutAfterASnapshot(t *testing.T) {
 	cfg := quietConfig(t)
 	cfg.SnapshotCount = 5099
@@ -187,9 +191,8 @@ type laggingNode struct{ raft.Node }
 
 func (laggingNode) Status() raft.Status { return raft.Status{} }
 
-// The apply loop can save a snapshot before raft knows that the Ready was
-// handled. Until then raft reads these entries: before it campaigns, it looks
-// for conf changes in them.
+// The apply loop can save a snapshot before Raft has been told that the entries in it were applied. Those
+// entries must stay in the log until then, because Raft searches them for conf changes before it campaigns.
 func TestTheRaftLogIsNotCutAheadOfRaft(t *testing.T) {
 	cfg := quietConfig(t)
 	cfg.SnapshotCount = 3

@@ -133,8 +133,8 @@ func TestARestartAppliesTheEntriesAfterTheSnapshot(t *testing.T) {
 	require.Equal(t, rev+1, s.KV().Rev(), "only the entry after %d must be executed", m.last-1)
 }
 
-// A member that was stopped before it applied its own removal finds it in its
-// log.
+// A member is stopped before it has applied the entry that removes it. After a restart, it must find that entry
+// in its log and stop with ErrRemoved.
 func TestARemovedMemberStopsAgainAfterARestart(t *testing.T) {
 	cfg := quietConfig(t)
 	m := newManualServer(t, cfg)

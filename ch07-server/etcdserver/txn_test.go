@@ -50,6 +50,7 @@ func TestRegression_S10_ChangesBeforeApplyDoNoHarm(t *testing.T) {
 			commit(entryV3(t, &pb.InternalRaftRequest{Compaction: &pb.CompactionRequest{Revision: m.KV().Rev()}}))
 		}
 
+		// First, revision 2 is compacted after the transaction has been proposed. The transaction must succeed.
 		done := call()
 		entry := raftpb.Entry{Data: <-node.proposed}
 		proposed, _, err := pb.DecodeRaftEntry(entry.Data)
@@ -61,12 +62,15 @@ func TestRegression_S10_ChangesBeforeApplyDoNoHarm(t *testing.T) {
 		commit(entry)
 		require.NoError(t, done.returned(t, "its entry is applied"), "S10: the revision was read before the proposal")
 		require.Equal(t, "old", string(resp.Responses[0].Range.Kvs[0].Value()))
+
+		// The read before the put reports revision 5. The transaction and the read after the put report 6.
 		revisions := []int64{
 			resp.Responses[0].Range.Header.Revision, resp.Header.Revision, resp.Responses[2].Range.Header.Revision,
 		}
 		require.EqualValues(t, []int64{5, 6, 6}, revisions)
 		require.NotNil(t, resp.Responses[1].Put)
 
+		// Second, k also changes, so the failure branch is selected, and its revision can no longer be read.
 		past.GetRequestRange().Revision = m.KV().Rev()
 		done = call()
 		entry = raftpb.Entry{Data: <-node.proposed}

@@ -74,6 +74,7 @@ func requireSameTree(t testing.TB, members ...*EtcdServer) {
 	}
 }
 
+// The keys ends0, ends1 and ends2 expire after 10, 20 and 30 seconds, and the other keys have no TTL.
 func TestV2KeysExpireOnAllMembers(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c *testCluster, members []*EtcdServer) {
 		for i, s := range members {
@@ -246,6 +247,8 @@ func TestAV2RequestTooLargeForEtcd34IsNotProposed(t *testing.T) {
 	_, err := s.DoV2(t.Context(), &r)
 	require.True(t, v2store.IsCode(err, v2store.EcodeInvalidForm))
 
+	// The largest request that is allowed must fit in 10 MiB, along with its headers and up to 7 bytes of
+	// padding.
 	entry := raftpb.Entry{Term: math.MaxUint64, Index: math.MaxUint64, Data: make([]byte, maxV2Bytes)}
 	data, err := entry.Marshal()
 	require.NoError(t, err)
@@ -287,12 +290,15 @@ func TestATreeTooDeepForASnapshotStaysInTheLog(t *testing.T) {
 		entryV2(t, putV2("/k", "v", 0)))
 	require.Empty(t, snapshotFiles(t, cfg))
 	require.NoError(t, m.Err())
+
+	// Such a tree cannot be sent to a follower either, and Raft must be told that the attempt failed.
 	require.NoError(t, m.sendSnapshot(raftpb.Message{Type: raftpb.MsgSnap, To: 2}))
 	m.wg.Wait()
 	require.Zero(t, m.snapshots.sending.Load())
 	require.Equal(t, map[uint64]raft.SnapshotStatus{2: raft.SnapshotFailure}, m.r.Node.(*idleNode).snapshots,
 		"raft may try again")
 
+	// Once the deep directory is gone, snapshots are saved again.
 	m.commit(entryV2(t, pb.Request{Method: "DELETE", Path: "/1/d", Recursive: true}))
 	m.commit(puts(t, 4)...)
 	require.Len(t, snapshotFiles(t, cfg), 1)

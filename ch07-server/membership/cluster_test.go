@@ -183,7 +183,7 @@ func TestMembersAreCopies(t *testing.T) {
 	require.Equal(t, []string{local + "2"}, c.Member(first.ID).ClientURLs)
 }
 
-// TestAServerThatIsTooOldGetsAnError sets and recovers a version that it cannot serve.
+// A cluster version above 3.4.x is an error, both when it is set and when it is recovered from the v2 tree.
 func TestAServerThatIsTooOldGetsAnError(t *testing.T) {
 	c := newTestCluster(t)
 	c.bootstrap("1", "2")

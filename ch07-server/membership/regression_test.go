@@ -112,8 +112,9 @@ func TestRegression_M2_AnUpdateKeepsTheLearnerFlag(t *testing.T) {
 	c.requireStoresAgree("promotion")
 }
 
-// TestRegression_M3_ALearnerThatNeverStartedIsNotPromoted checks each kind of
-// change. In etcd 3.4.23 the learner itself was counted as started.
+// Regression M3: a learner may be promoted only after it has started, which it shows by publishing its name. In
+// etcd 3.4.23, the learner was always counted as started. The test also checks that an unknown member, a voter
+// and a removed member cannot be promoted.
 func TestRegression_M3_ALearnerThatNeverStartedIsNotPromoted(t *testing.T) {
 	c := newTestCluster(t)
 	c.bootstrap("1", "2")

@@ -34,6 +34,8 @@ func (m *member) applyData(data []byte, err error) error {
 
 func (m *member) applyRequest(r *pb.InternalRaftRequest) error { return m.applyData(r.MarshalVT()) }
 
+// An etcd 3.5 member puts the hash of a password in the entry, instead of the password. After such an entry has
+// been applied, that password must be accepted, and no other.
 func TestPasswordsThatWereSetThroughEtcd35(t *testing.T) {
 	m := newMember(t)
 	byRoot := func() *pb.RequestHeader {
@@ -60,8 +62,9 @@ func TestPasswordsThatWereSetThroughEtcd35(t *testing.T) {
 	requireOnlyPassword("second")
 }
 
-// A client of etcd 3.5 may send a hash of its own. The entry must succeed or fail on every member, because
-// their auth revisions would differ otherwise.
+// A client of etcd 3.5 may send a hash of its own. A malformed hash is an error, unless the user was created
+// without a password. We must decide as etcd 3.5 does, because the auth revisions of the members would differ
+// otherwise.
 func TestAMalformedHashIsRejectedAsInEtcd35(t *testing.T) {
 	m := newMember(t)
 	for name, noPassword := range map[string]bool{"with": false, "without": true} {

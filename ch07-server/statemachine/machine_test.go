@@ -102,6 +102,8 @@ func (w *witness) Apply(index uint64, r *pb.InternalRaftRequest) apply.Result {
 	return res
 }
 
+// While a random log is applied, the witness checks that every request that changes a store also advances the
+// consistent index. The final assertion only makes sure that there were enough such requests.
 func TestAChangeCarriesItsConsistentIndex(t *testing.T) {
 	m := newMember(t)
 	w := &witness{ApplierV3: m.applyV3, m: m}
@@ -166,7 +168,8 @@ func TestRegression_S4_ASnapshotEndsADefragmentation(t *testing.T) {
 	require.Equal(t, state.Index, m.Backend().ConsistentIndex())
 }
 
-// A leader sends its file as it is on disk, including damage that the leader has not noticed.
+// A leader sends its database file as it is on disk, including damage that it has not noticed. If only the list
+// of free pages is damaged, the receiver must still install the snapshot and apply later entries correctly.
 func TestASnapshotWithADamagedFreelistIsInstalled(t *testing.T) {
 	log := historyOf(t, 1, 60)
 	m, leader := newMember(t), newMember(t)

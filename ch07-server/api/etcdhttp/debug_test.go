@@ -17,7 +17,8 @@ func serve(h http.Handler, method, target, body string) *httptest.ResponseRecord
 	return w
 }
 
-// The status codes and bodies were recorded with curl from etcd 3.4.23.
+// The requests are sent in order, and the last column is the log level afterward, which a refused request must
+// not change. The status codes and bodies were recorded with curl from etcd 3.4.23.
 func TestTheLogLevelChanges(t *testing.T) {
 	var level slog.LevelVar
 	h := LogLevelHandler(slog.New(slog.DiscardHandler), &level, func(*http.Request) bool { return true })
@@ -55,6 +56,8 @@ func TestDebugVarsAreJSON(t *testing.T) {
 	}
 }
 
+// In this test, a request without an Authorization header counts as coming from root. The protected handler
+// always responds with 404, so that status means that the request was let through.
 func TestOnlyLocalRootMayUseDebugInside(t *testing.T) {
 	isRoot := func(r *http.Request) bool { return r.Header.Get("Authorization") == "" }
 	for name, row := range map[string]struct {

@@ -110,6 +110,7 @@ func TestPathsAreCleaned(t *testing.T) {
 }
 
 func TestMetricsAreInTheTextFormat(t *testing.T) {
+	// A successful health check increments the counter that the test looks for.
 	ask(t, &member{leader: 1}, "GET", "/health")
 	w := ask(t, &member{}, "POST", "/metrics")
 	require.Equal(t, 200, w.Code)

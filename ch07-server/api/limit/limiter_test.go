@@ -94,6 +94,8 @@ func requireOpen(t *testing.T, c net.Conn, msg string) {
 	require.NoError(t, c.SetReadDeadline(time.Time{}))
 }
 
+// The port allows three connections. To make room for a fourth, it closes the oldest one that has never sent a
+// request, but only after that connection has been silent for silentTimeout.
 func TestTheLongestSilentConnectionIsClosedFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newTestPort(t, 3)
@@ -113,6 +115,8 @@ func TestTheLongestSilentConnectionIsClosedFirst(t *testing.T) {
 	})
 }
 
+// The port allows one connection, which a watch is using. A second client must wait until the watch has ended
+// and the watch's connection has been idle for idleTimeout.
 func TestARequestInProgressKeepsItsConnection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newTestPort(t, 1)
@@ -160,6 +164,8 @@ func TestAClientThatDoesNotReadItsResponseIsClosed(t *testing.T) {
 			}
 		})
 		time.AfterFunc(time.Minute, func() { _ = c.l.Close() })
+
+		// A third client needs room, so the stalled client is cut off before it has received its 8 MiB.
 		time.Sleep(5 * idleTimeout)
 		c.connect()
 		n, _ := io.Copy(io.Discard, stalled)
@@ -249,6 +255,7 @@ func TestSilentClientsDoNotPreventAHandshake(t *testing.T) {
 	t.Run("silent", func(t *testing.T) { handshakeWhile(t, func(net.Conn) {}) })
 	t.Run("talking", func(t *testing.T) {
 		handshakeWhile(t, func(c net.Conn) {
+			// Begin a TLS record of 256 bytes, and then send the rest one byte at a time.
 			for text := []byte("\x16\x03\x01\x01\x00\x01\x00\x00\xfc"); ; text = []byte("x") {
 				if _, err := c.Write(text); err != nil {
 					return
@@ -291,6 +298,8 @@ func handshakeWhile(t *testing.T, attack func(net.Conn)) {
 	})
 }
 
+// Only one hash can run at a time, and one connection has queued 400 password checks. A check on another
+// connection must take only as long as two hashes: the one that is already running, and its own.
 func TestAClientWithManyPasswordsDelaysOthersByOneHash(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newTestPort(t, 2)

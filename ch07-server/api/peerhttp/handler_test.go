@@ -78,6 +78,8 @@ func TestResponsesMatchEtcd(t *testing.T) {
 			for name, value := range row.header {
 				require.Equal(t, value, response.Header[name], name)
 			}
+
+			// Only the member list carries the cluster ID.
 			require.Equal(t, row.status == 200 && row.path == "/members", response.Header.Get(clusterIDHeader) != "")
 		})
 	}

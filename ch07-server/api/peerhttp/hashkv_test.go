@@ -26,7 +26,9 @@ func (h hashed) HashHere(revision int64) (Hash, error) {
 	return Hash{}, h.err
 }
 
-// The responses were recorded from etcd 3.4.23. The status codes are those that it returns with --logger=zap.
+// The table checks the handler against responses from etcd 3.4.23 with --logger=zap. Its second column is the
+// cluster ID that the request carries, if any. The rest of the test checks that the client, AskHash, understands
+// those responses.
 func TestPeersServeAndFetchHashes(t *testing.T) {
 	member := hashed{
 		hashes: map[int64]Hash{3: {Sum: 4113788180, Revision: 5, CompactRevision: -1}}, err: mvcc.ErrFutureRev,

@@ -51,6 +51,8 @@ func TestForwardedRequestsLeaveConnectionsForRaft(t *testing.T) {
 
 		began := time.Now()
 		require.True(t, onNewConnection(promotePath+"1"), "below the limit, a connection must be kept for reuse")
+
+		// Forward four times as many requests as the port allows connections, each on a new connection.
 		for range maxConns {
 			for _, path := range []string{LeasePrefix, LeaseInternalPrefix, promotePath + "1", hashPath} {
 				onNewConnection(path)

@@ -103,12 +103,15 @@ func TestAProxyMixesGRPCAndHTTPOnOneConnection(t *testing.T) {
 	}
 }
 
+// On a port that serves only HTTP, even a request with the content type of gRPC goes to the HTTP handler, hello.
 func TestAPortForHTTPServesNoGRPC(t *testing.T) {
 	l, config := tlsPort(t)
 	reportRoute(t).ServeWeb(l)
 	require.Equal(t, "hello ", post(t, likeAProxy(t, l, config, "h2"), "application/grpc"))
 }
 
+// A grpc-go client must be served by grpc-go's own transport, and not by the slower net/http. The server
+// recognizes the client by its HTTP/2 settings, so the test tries the default window size (0) and a custom one.
 func TestAGRPCClientOverTLSGetsTheGRPCTransport(t *testing.T) {
 	l, config := tlsPort(t)
 	reportRoute(t).ServeClients(l)
@@ -138,11 +141,15 @@ func TestAProxyCanOpenManyStreams(t *testing.T) {
 		require.NoError(t, err, "stream %d", i)
 	}
 	require.False(t, conn.CanTakeNewRequest())
+
+	// With a context that is already canceled, StopClients must return although the streams are open.
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
 	s.StopClients(ended)
 }
 
+// Each row has the protocols that a kind of client offers in its TLS handshake (ALPN), and the HTTP/2 settings
+// that it sends first. The last column says whether the server should conclude that the client sends only gRPC.
 func TestWhichClientsSendOnlyGRPC(t *testing.T) {
 	l, config := tlsPort(t)
 	type settings = []http2.Setting

@@ -204,6 +204,7 @@ func TestALostListenerIsReported(t *testing.T) {
 	}
 }
 
+// A server that has been stopped closes any listener that it is given later.
 func TestNothingIsServedAfterStop(t *testing.T) {
 	s, _ := serving(t)
 	s.Stop()
@@ -215,6 +216,8 @@ func TestNothingIsServedAfterStop(t *testing.T) {
 	require.Empty(t, s.Err(), "stopping is not a failure")
 }
 
+// Listen accepts TCP addresses and Unix sockets. It refuses an unknown scheme, and an address or socket that is
+// already in use.
 func TestListen(t *testing.T) {
 	parse := func(s string) url.URL {
 		u, err := url.Parse(s)

@@ -15,7 +15,9 @@ import (
 	"insideetcd/ch07-server/auth"
 )
 
-// The responses were recorded with curl from etcd 3.4.23. The tests in final/e2e compare many more.
+// The test enables authentication, changes joe's roles and password, and disables authentication again. After
+// each step it checks what joe may read. The responses were recorded with curl from etcd 3.4.23, and the tests
+// in final/e2e compare many more.
 func TestUserLifecycle(t *testing.T) {
 	a := newAPI(t)
 	require.Equal(t, `{"message":"auth: No root user available, please create one"}`,
@@ -102,6 +104,8 @@ func TestADirectoryTTLNeedsPermissionForAllItsContents(t *testing.T) {
 	require.True(t, mayWrite("PUT", "/dir", "prevExist=true&ttl="), "no TTL")
 }
 
+// The common name in a client's own certificate, which comes first in the chain, identifies the user. It is
+// ignored if the request has an Authorization header, or if the store does not trust certificates.
 func TestAClientCertificateNamesAUser(t *testing.T) {
 	a := newAPI(t).enabled()
 	certified := func(names ...string) *http.Request {
@@ -127,6 +131,8 @@ func TestAClientCertificateNamesAUser(t *testing.T) {
 // When two changes to the same user race, neither may undo what the other has added.
 func TestConcurrentChangesAreAllKept(t *testing.T) {
 	a := newAPI(t).enabled()
+
+	// Grant the role "first" just before the grant of the role "second" is applied.
 	a.member.before = func(*pb.Request) {
 		a.member.before = nil
 		a.ask("root:rp", 200, "PUT", "/users/joe", `{"user":"joe","grant":["first"]}`)
@@ -135,6 +141,8 @@ func TestConcurrentChangesAreAllKept(t *testing.T) {
 		a.ask("root:rp", 200, "PUT", "/users/joe", `{"user":"joe","grant":["second"]}`), "invariant 2")
 }
 
+// The store caches successful password checks, but not failed ones. A cached password must stop working when the
+// password is changed or the user is deleted, and the cache must not grow beyond maxProven entries.
 func TestACorrectPasswordIsHashedOnce(t *testing.T) {
 	a := newAPI(t).enabled()
 	hashed := 0
@@ -162,7 +170,8 @@ func TestACorrectPasswordIsHashedOnce(t *testing.T) {
 	require.LessOrEqual(t, len(a.store.passwords.proven), maxProven)
 }
 
-// The tree may have been damaged by a client of another version, or by someone editing it by hand.
+// The v2 tree may have been damaged by a client of another version, or by someone editing it by hand. Damaged
+// records must grant no permissions, but root must still be able to sign in and delete them.
 func TestADamagedTreePermitsNothing(t *testing.T) {
 	a := newAPI(t).enabled()
 	for path, value := range map[string]string{"/2/enabled": "{", "/2/users/joe": "[]", "/2/roles/guest": "3"} {

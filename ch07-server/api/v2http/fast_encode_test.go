@@ -47,6 +47,8 @@ func TestEventEncodingMatchesTheStructTags(t *testing.T) {
 	}
 }
 
+// The encoding of any string must be valid JSON. If the string is valid UTF-8, decoding must return it
+// unchanged.
 func FuzzString(f *testing.F) {
 	f.Add("a\x00\xff<\u2028")
 	f.Fuzz(func(t *testing.T, s string) {

@@ -69,7 +69,8 @@ func TestKeysConversation(t *testing.T) {
 	}
 }
 
-// The error describes the first invalid parameter, and nothing is proposed.
+// Each request must be refused without being proposed. The last column is the beginning of the response body,
+// from the error code on. If several parameters are invalid, the error describes the one that is checked first.
 func TestBadParameters(t *testing.T) {
 	m := newTestMember(t)
 	for _, c := range []struct{ method, form, want string }{
@@ -109,6 +110,8 @@ func TestBadParameters(t *testing.T) {
 	require.Zero(t, m.index, "nothing was proposed")
 }
 
+// An expiration time is an int64 of nanoseconds, so it cannot be later than the year 2262. A key whose TTL in
+// seconds reaches beyond that gets the expiration time 0, which means that the key never expires.
 func TestTimeToLiveAtItsBounds(t *testing.T) {
 	m := newTestMember(t)
 	for _, c := range []struct {
@@ -155,8 +158,8 @@ func TestAFailedProposalReturnsStatus500(t *testing.T) {
 	require.Equal(t, `{"errorCode":300,"message":"Raft Internal Error","cause":"etcdserver: request timed out","index":0}`+"\n", got.body)
 }
 
-// Members would interpret such a key as the attributes of a member, and etcd 3.4 panics if that member does
-// not exist.
+// A client must not write a key whose path contains /0/members/ID/attributes, because every member would take
+// its value as the attributes of the member with that ID. If there is no such member (b2 here), etcd 3.4 panics.
 func TestKeysOfMembersAreReserved(t *testing.T) {
 	m := newTestMember(t)
 	for _, id := range []string{"a1", "b2"} {
@@ -167,6 +170,7 @@ func TestKeysOfMembersAreReserved(t *testing.T) {
 	require.Zero(t, m.index, "nothing was proposed")
 }
 
+// An unsupported method gets status 405 and an unknown path gets 404. A path with a double slash is redirected.
 func TestOtherMethodsAndPaths(t *testing.T) {
 	m := newTestMember(t)
 	got := m.ask("PATCH", "/v2/keys/a", "")

@@ -18,6 +18,8 @@ func (m *testMember) askJSON(method, path, body string) response {
 	return response{w.Code, w.Result().Header, w.Body.String()}
 }
 
+// The test lists, adds, updates and removes members through /v2/members, including requests that must be
+// refused. At the end, it checks the responses when there is no leader and when a proposal fails.
 func TestMembers(t *testing.T) {
 	m := newTestMember(t)
 	const self = `{"id":"a1","name":"m1","peerURLs":["http://127.0.0.1:2380"],"clientURLs":["http://127.0.0.1:2379"]}`
@@ -86,6 +88,8 @@ func (denied) MayUseKey(_ *http.Request, key string, write, _ bool) bool {
 func (denied) IsUser(*http.Request) bool    { return false }
 func (denied) MayManage(*http.Request) bool { return false }
 
+// The guard, denied, allows only reads outside /secret, so other key requests and changes to the members must
+// get status 401. Requests for /v2/auth must reach the auth handler, which here responds with StatusTeapot.
 func TestGuard(t *testing.T) {
 	m := newTestMember(t)
 	m.put("/a")

@@ -67,6 +67,8 @@ func (m *testMember) put(key string) {
 	require.Less(m.t, m.ask("PUT", "/v2/keys"+key, "value=v").status, 300)
 }
 
+// An ordinary watch ends after one event, whereas a watch with stream=true continues. With waitIndex, a watch
+// can also return an event from the past.
 func TestWatch(t *testing.T) {
 	m := newTestMember(t)
 	at, _ := m.serve()
@@ -94,6 +96,7 @@ func TestWatch(t *testing.T) {
 	eventually(t, func() bool { return m.watchers() == 0 }, "a watcher must be removed when its client disconnects")
 }
 
+// The store remembers the last 1,000 events. These puts have the indexes 3 to 1003, so event 3 has been dropped.
 func TestAWatchOfRemovedHistoryIsRefused(t *testing.T) {
 	m := newTestMember(t)
 	for range 1001 {
@@ -134,6 +137,7 @@ func TestWatchesEndWithTheServer(t *testing.T) {
 	require.Zero(t, m.watchers())
 }
 
+// Watchers that receive the same event must share one JSON encoding of it, which encodedEvents caches.
 func TestAnEventIsEncodedOnce(t *testing.T) {
 	m := newTestMember(t)
 	var known encodedEvents

@@ -68,6 +68,9 @@ var (
 	}
 )
 
+// A put costs 256 bytes plus its key and value, and a lease costs 64 bytes. The last column is the cost as etcd
+// 3.4 computes it, which ignores nested puts and the values that puts keep. Only the key "big" is already
+// stored.
 func TestTheCostOfARequest(t *testing.T) {
 	stored := func(key []byte) int64 { return map[string]int64{"big": 1000}[string(key)] }
 	for _, c := range []struct {
@@ -111,6 +114,8 @@ func TestARequestThatExactlyFillsTheQuotaIsRefused(t *testing.T) {
 	}
 }
 
+// In each row, bytes is the configured quota and limit is the one that takes effect, where a limit of 0 means no
+// quota. With a huge database, requests that need space must be accepted only if there is no quota.
 func TestWhichLimitApplies(t *testing.T) {
 	for _, c := range []struct {
 		name         string

@@ -108,6 +108,8 @@ func TestTheExampleInThePackageComment(t *testing.T) {
 	})
 }
 
+// Each expected string is the time of a compaction and its revision, and there is one new revision per minute.
+// After the first 24 hours, the compactor runs every hour, and uses a revision that is at least 24 hours old.
 func TestALongRetentionIsCompactedHourly(t *testing.T) {
 	scenario(t, Policy{Period: 24 * time.Hour}, perMinute, func(t *testing.T, c *cluster, _ *Compactor) {
 		require.Empty(t, c.after(24*time.Hour-1), "nothing may be compacted before the retention period has passed")
@@ -144,6 +146,8 @@ func TestHistoryIsKeptForAtLeastTheRetention(t *testing.T) {
 	}
 }
 
+// A failed compaction is retried at the next sample of the revision, six minutes later, instead of after an
+// hour. Each expected string is the time of an attempt and its revision.
 func TestAFailedCompactionIsTriedAgainSoon(t *testing.T) {
 	scenario(t, Policy{Period: 10 * time.Hour}, perMinute, func(t *testing.T, c *cluster, _ *Compactor) {
 		c.fails(errors.New("etcdserver: no leader"))
@@ -154,6 +158,8 @@ func TestAFailedCompactionIsTriedAgainSoon(t *testing.T) {
 	})
 }
 
+// ErrCompacted means that someone else has done the work, so the compactor must not retry as it does after a
+// failure. Writes stop after an hour, at revision 61, and at most one more compaction may follow in 40 minutes.
 func TestAlreadyCompactedCountsAsSuccess(t *testing.T) {
 	errs := map[string]error{"unwrapped": mvcc.ErrCompacted, "wrapped": fmt.Errorf("at entry 7: %w", mvcc.ErrCompacted)}
 	for name, err := range errs {
@@ -173,6 +179,8 @@ func TestAlreadyCompactedCountsAsSuccess(t *testing.T) {
 	}
 }
 
+// The same revision is never compacted twice. Revision 2 appears just after hour 10, so hour 12 is the first
+// hourly check at which it is older than the retention period.
 func TestAnIdleClusterIsCompactedOnce(t *testing.T) {
 	idle := func(time.Duration) int64 { return 1 }
 	scenario(t, Policy{Period: time.Hour}, idle, func(t *testing.T, c *cluster, _ *Compactor) {
@@ -182,8 +190,9 @@ func TestAnIdleClusterIsCompactedOnce(t *testing.T) {
 	})
 }
 
-// A new leader compacts right away, using the revisions that it recorded as a follower. This behavior was
-// observed in a cluster of three etcd 3.4.23 members.
+// The server pauses the compactor on a follower, and resumes it on a leader. A new leader compacts at its next
+// sample, within six minutes, using the revisions that it recorded as a follower. This behavior was observed in
+// a cluster of three etcd 3.4.23 members.
 func TestNewLeaderCompactsImmediately(t *testing.T) {
 	scenario(t, Policy{Period: time.Hour}, perMinute, func(t *testing.T, c *cluster, k *Compactor) {
 		k.Pause()
@@ -197,6 +206,8 @@ func TestNewLeaderCompactsImmediately(t *testing.T) {
 	})
 }
 
+// Every five minutes, the compactor discards all but the last 10 revisions, unless nothing was written or it is
+// paused. Each expected string is the time of a compaction and its revision.
 func TestRevisionModeCompactsEveryFiveMinutes(t *testing.T) {
 	scenario(t, Policy{Revisions: 10}, perMinute, func(t *testing.T, c *cluster, k *Compactor) {
 		require.Empty(t, c.after(10*time.Minute-1), "there are not enough revisions yet")
@@ -227,6 +238,7 @@ func TestStopCancelsACompactionInProgress(t *testing.T) {
 	})
 }
 
+// The fake cluster panics if the compactor asks for its revision, so the test needs no assertion.
 func TestACompactorStoppedBeforeRunDoesNothing(t *testing.T) {
 	closed := func(time.Duration) int64 { panic("the store is closed") }
 	synctest.Test(t, func(t *testing.T) {
@@ -253,7 +265,8 @@ func TestACompactorWithoutAPolicyDoesNothing(t *testing.T) {
 	})
 }
 
-// With such a short retention period, etcd 3.4.23 compacts in a tight loop.
+// With a retention period of one nanosecond, etcd 3.4.23 compacts in a tight loop. Ours waits 10 ms between
+// compactions. The revision in this test grows by one every nanosecond.
 func TestATinyRetentionDoesNotSpin(t *testing.T) {
 	everyTime := func(age time.Duration) int64 { return 1 + int64(age) }
 	scenario(t, Policy{Period: time.Nanosecond}, everyTime, func(t *testing.T, c *cluster, _ *Compactor) {

@@ -44,6 +44,9 @@ func (o *others) Alarm(_ context.Context, r *pb.AlarmRequest) (*pb.AlarmResponse
 	return nil, nil
 }
 
+// The checker compares its own hash with that of the other members, and asks again every retryDelay while they
+// differ. In the first two rows, their hash reaches the checker's after one retry and after four, so no alarm
+// may be raised. In the other rows it never does.
 func TestOnlyADifferenceThatLastsRaisesAnAlarm(t *testing.T) {
 	const own, retryDelay = 1000, 10 * time.Second
 	for _, row := range []struct {
@@ -83,6 +86,8 @@ func TestOnlyADifferenceThatLastsRaisesAnAlarm(t *testing.T) {
 	}
 }
 
+// HashHere(0) must return the store's current hash, which is the variable same. It must not return the hash (77)
+// that was saved by a compaction at revision 0.
 func TestRevisionZeroIsTheCurrentRevisionEvenAfterACompactionAtZero(t *testing.T) {
 	c := &Checker{KV: ownStore{}}
 	c.compactions.add(peerhttp.Hash{Sum: 77, Revision: 0, CompactRevision: -1})

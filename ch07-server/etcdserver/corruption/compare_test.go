@@ -9,8 +9,9 @@ import (
 	"insideetcd/ch01-intro/ids"
 )
 
-// Each letter stands for one member's hash. It is in upper case if the member has compacted at a different
-// revision, and "-" is a member that reported no hash. The first member is the one that does the comparison.
+// Each letter is one member's hash, in upper case if the member has compacted at a different revision, and "-"
+// is a member that reported no hash. The first member does the comparison. The last column lists the members to
+// raise an alarm for, where ID 0 means the whole cluster, because no majority agrees.
 func TestHashesShowWhichMembersDiffer(t *testing.T) {
 	for _, c := range []struct {
 		name, hashes     string
