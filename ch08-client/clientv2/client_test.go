@@ -47,6 +47,8 @@ func (e endpointOf) Do(_ context.Context, act httpAction) (*http.Response, []byt
 	return &http.Response{StatusCode: http.StatusOK, Request: req}, []byte(answer), nil
 }
 
+// Sync replaces the endpoints with the client URLs of the members, unless there are none. The pinned endpoint is
+// the one that the client tries first.
 func TestSyncUsesTheMembersClientURLs(t *testing.T) {
 	c := &cluster{members: `{"members":[{"id":"1","clientURLs":["http://b:1","http://b:2"]},{"id":"2","clientURLs":[]},{"id":"3","clientURLs":["http://a:1"]}]}`}
 	client, err := c.client(t, EndpointSelectionRandom, "seed:1")
@@ -71,12 +73,16 @@ func TestAutoSyncRunsUntilItFails(t *testing.T) {
 		defer cancel()
 		require.Equal(t, context.DeadlineExceeded, client.AutoSync(ctx, 10*time.Second))
 		require.Len(t, c.asked, 4, "AutoSync syncs immediately, and after 10, 20 and 30 s")
+		// From now on, the cluster responds with status 503.
 		c.members = ""
 		require.ErrorIs(t, client.AutoSync(t.Context(), time.Second), ErrClusterUnavailable)
 		require.ErrorContains(t, client.AutoSync(t.Context(), 0), "interval")
 	})
 }
 
+// With EndpointSelectionPrioritizeLeader, the client tries the leader first; pinned is the index of that
+// endpoint. Setting the endpoints fails if the leader is not among them, if there is no leader, or if the mode
+// is unknown.
 func TestTheLeaderReceivesTheFirstRequest(t *testing.T) {
 	c := &cluster{leader: `{"id":"2","name":"m2","clientURLs":["http://b:1"]}`,
 		members: `{"members":[{"clientURLs":["http://a:1"]},{"clientURLs":["http://b:1"]},{"clientURLs":["http://c:1"]}]}`}
@@ -98,6 +104,8 @@ func TestTheLeaderReceivesTheFirstRequest(t *testing.T) {
 	require.ErrorContains(t, err, "SelectionMode 7")
 }
 
+// Discover turns the DNS SRV records of a domain into https and http endpoints. Records exist only for the
+// service name "prod", so a lookup without that name fails.
 func TestDiscovery(t *testing.T) {
 	records := map[string][]*net.SRV{
 		"_etcd-client-ssl-prod._tcp.example.org": {{Target: "one.example.org.", Port: 2379}},
@@ -116,6 +124,8 @@ func TestDiscovery(t *testing.T) {
 	require.ErrorContains(t, err, "no SRV records for example.org")
 }
 
+// The map gives the ttl parameter that is sent for each duration. A TTL of 0 sends no parameter, and a negative
+// TTL is an error.
 func TestTTLIsRoundedUpToSeconds(t *testing.T) {
 	for ttl, want := range map[time.Duration]string{
 		0: "", time.Millisecond: "1", time.Second: "1", 1500 * time.Millisecond: "2", 1<<63 - 1: "9223372037",
@@ -131,6 +141,7 @@ func TestTTLIsRoundedUpToSeconds(t *testing.T) {
 	require.ErrorContains(t, err, "TTL")
 }
 
+// For debugging, a request can be shown as a curl command or as a URL. A password in its body is hidden.
 func TestRequestsAsCurlCommands(t *testing.T) {
 	set := &setAction{prefix: "/v2/keys", key: "a", value: "1"}
 	host := url.URL{Scheme: "http", Host: "h:1"}

@@ -50,7 +50,8 @@ func TestEndpointsAreParsed(t *testing.T) {
 	require.Equal(t, ErrNoEndpoints, err)
 }
 
-// This test checks the table in doc.go that says which failed requests are retried.
+// This test checks the table in doc.go that says which failed requests are retried. In each row, uncertain says
+// whether a write that failed in this way may nevertheless have taken effect.
 func TestWhichRequestsAreRetried(t *testing.T) {
 	refused := errors.New("dial: connection refused")
 	for _, row := range []struct {

@@ -141,6 +141,8 @@ func endless(w http.ResponseWriter, _ *http.Request) {
 	}
 }
 
+// The client cannot connect to the first three endpoints: a closed port, a missing socket, and a server that
+// does not speak TLS. None of them can have received the write, so it is safe to send it to the fourth.
 func TestAWriteWithoutConnectionIsRetried(t *testing.T) {
 	healthyOne := newMember(t, healthy)
 	cutsHandshakes := newMember(t, healthy) // does not speak TLS
@@ -170,6 +172,8 @@ func TestClusterErrorListsTheErrorOfEachEndpoint(t *testing.T) {
 	require.Equal(t, 3, strings.Count(failure.Detail(), "\n"))
 }
 
+// Each row has the status and the body of a response. The resulting error must wrap want, contain the text in
+// says, and stay short even if the body is long.
 func TestResponsesFromNonEtcdServersAreErrors(t *testing.T) {
 	for _, row := range []struct {
 		name, says string
@@ -230,6 +234,8 @@ func TestConnectionsAreReused(t *testing.T) {
 	require.Equal(t, 1, count)
 }
 
+// The client follows a redirect, but sends its password along only if the host name stays the same and TLS is
+// not dropped. A redirect fails if CheckRedirect refuses it, or if it has no Location header.
 func TestRedirects(t *testing.T) {
 	shown := make(chan string, 4)
 	leader := newMember(t, func(w http.ResponseWriter, r *http.Request) {
@@ -263,6 +269,8 @@ func TestRedirects(t *testing.T) {
 	require.True(t, mayHavePassword(plain, secure))
 }
 
+// The client can use https, provided that its transport trusts the certificate. It can also use a Unix socket,
+// on which it sends "localhost" as the host name.
 func TestTLSAndUnixSockets(t *testing.T) {
 	secure := httptest.NewTLSServer(http.HandlerFunc(healthy))
 	defer secure.Close()

@@ -95,6 +95,8 @@ func (h *history) watch(rnd func(int) int) http.HandlerFunc {
 	}
 }
 
+// Two members serve the same history, and fail at random points while events are being added. The watcher starts
+// after index 5, and must return every later event exactly once and in order.
 func TestAWatchDeliversEachEventOnce(t *testing.T) {
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)
@@ -172,11 +174,14 @@ func TestAWatchThatAlwaysEndsIsRetriedWithPauses(t *testing.T) {
 		begin := time.Now()
 		_, err := (&httpKeysAPI{client: s}).Watcher("k", nil).Next(t.Context())
 		require.NoError(t, err)
+		// The first six pauses add up to 25 ms × (1 + 2 + … + 32), and the other four last 1 s each.
 		require.Equal(t, 25*63*time.Millisecond+4*time.Second, time.Since(begin))
 	})
 }
 
-// When the server no longer has the events that a follower needs, Next returns the current state instead.
+// The value that Follow returns reads a directory and then watches it. When the server no longer has the events
+// that the watch needs (error 401), Next returns the current state of the directory instead, and watches from
+// there.
 func TestFollowReadsTheStateAgainAfterLostEvents(t *testing.T) {
 	const state = `{"action":"get","node":{"key":"/d","dir":true,"nodes":[{"key":"/d/a","value":"1"}]}}`
 	s := &scriptedClient{answers: []func(httpAction) (*http.Response, []byte, error){

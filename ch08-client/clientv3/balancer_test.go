@@ -11,7 +11,9 @@ import (
 
 type fakeConn struct{ balancer.SubConn }
 
-// The second of three members stops responding, and responds again later. The picker skips it in between.
+// Member 2 of three stops responding. Once it counts as silent, the picker skips it and asks for one probe,
+// which is a call that checks whether the member is back. If all members are silent, the picker uses them all
+// until one of them responds.
 func TestASilentMemberIsSkipped(t *testing.T) {
 	probes := make(chan *silence, 1)
 	members := make([]connected, 3)

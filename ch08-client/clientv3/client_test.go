@@ -87,6 +87,9 @@ func unusedAddress(t *testing.T) string {
 	return loopback.Free(t)
 }
 
+// The server fails the first two calls with err, so a call that is retried succeeds at the third attempt. The
+// columns after err say whether retries are disabled, whether the call is a read, how many calls the server
+// should receive, and whether the caller should succeed.
 func TestReadsAreRetriedAndWritesAreNot(t *testing.T) {
 	for _, c := range []struct {
 		name      string
@@ -131,6 +134,8 @@ func TestAWriteIsRetriedWhileThePermissionsKeepChanging(t *testing.T) {
 	require.NoError(t, err)
 }
 
+// Calls avoid the endpoints on which nothing is listening. If there is no other endpoint, a call waits until its
+// context ends. The client recovers when SetEndpoints gives it one that works.
 func TestCallsWaitForAMember(t *testing.T) {
 	good := &unreliableKV{}
 	client := open(t, Config{Endpoints: []string{unusedAddress(t), serve(t, good), unusedAddress(t)}})
@@ -191,7 +196,8 @@ func TestPausesBetweenStreamsDoubleUpToALimit(t *testing.T) {
 	require.InEpsilon(t, longPause, backoffFor(math.MaxInt), 1.01*jitter)
 }
 
-// Even if no member ever responds, Close returns and closes the channels of watches and renewals (C1).
+// Even if no member ever responds, Close returns and closes the channels of watches and renewals (invariant C1
+// of Client). If a channel stayed open, one of the empty loops would never end.
 func TestCloseEndsWaitingCalls(t *testing.T) {
 	client, err := New(Config{Endpoints: []string{unusedAddress(t)}})
 	require.NoError(t, err)

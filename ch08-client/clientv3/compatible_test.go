@@ -68,6 +68,8 @@ func TestATransactionCanBeCommittedTwice(t *testing.T) {
 	require.Equal(t, first.Header.Revision+1, must(txn.Commit()).Header.Revision)
 }
 
+// The client itself rejects an unknown sort target and an invalid peer URL. No server is listening, so a call
+// that tried to send its request would time out instead.
 func TestRequestsThatWouldCrashAnOldServerAreNotSent(t *testing.T) {
 	client := connect(t, clientv3.Config{Endpoints: []string{loopback.Free(t)}})
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
@@ -117,6 +119,8 @@ func TestWatchesAndRenewalsOutliveTheContextOfTheConfig(t *testing.T) {
 	require.NoError(t, client.Close())
 }
 
+// A custom dialer must be given an address that it can dial as it is, and a stream interceptor must see the
+// values in the context that was passed to Watch.
 func TestDialOptionsSeeTheAddressAndTheValuesOfTheContext(t *testing.T) {
 	type tenantKey struct{}
 	tenants := make(chan any, 1)
@@ -148,6 +152,8 @@ func TestARejectedWatchDoesNotCountAsCreated(t *testing.T) {
 	require.Equal(t, rpctypes.ErrCompacted, r.Err())
 }
 
+// A user name without a password does not make New sign in, so New succeeds without a server. RejectOldCluster
+// makes New ask for the version, which times out without a server and succeeds with one.
 func TestNewMakesCallsOnlyIfTheConfigAsksForThem(t *testing.T) {
 	nowhere := []string{loopback.Free(t)}
 	connect(t, clientv3.Config{Endpoints: nowhere, Username: "without a password", DialTimeout: time.Second})
@@ -158,6 +164,8 @@ func TestNewMakesCallsOnlyIfTheConfigAsksForThem(t *testing.T) {
 	connect(t, clientv3.Config{RejectOldCluster: true})
 }
 
+// Changing the password invalidates the client's token. The next call signs in again with the old password, and
+// must return the error of that sign-in.
 func TestACallReportsWhyItsTokenCouldNotBeRenewed(t *testing.T) {
 	ctx := t.Context()
 	admin := connect(t, clientv3.Config{Endpoints: []string{testenv.StartReference(t, t.TempDir()).ClientAddr}})
@@ -171,6 +179,7 @@ func TestACallReportsWhyItsTokenCouldNotBeRenewed(t *testing.T) {
 	require.Equal(t, rpctypes.ErrAuthFailed, err)
 }
 
+// In a watch or a transaction, the empty key stands for the prefix "app/" itself. A plain Put still rejects it.
 func TestTheEmptyKeyInANamespaceStandsForThePrefix(t *testing.T) {
 	client := connect(t, clientv3.Config{})
 	kv := namespace.NewKV(client.KV, "app/")
@@ -210,7 +219,8 @@ func TestAnOrphanedSessionCanLockWhileItsLeaseExists(t *testing.T) {
 	require.Equal(t, rpctypes.ErrLeaseNotFound, session.Close())
 }
 
-// After an outage, a client may have given up on a lease that the new leader has extended.
+// After an outage, a client may have stopped renewing a lease that the new leader has extended. Orphan simulates
+// that. The lease still exists, so the waiting session must get the lock.
 func TestAWaiterKeepsItsPlaceAfterItsRenewalsHaveStopped(t *testing.T) {
 	client := connect(t, clientv3.Config{})
 	owner := concurrency.NewMutex(must(concurrency.NewSession(client)), "lock")
@@ -250,6 +260,8 @@ func TestAResumedElectionKnowsItsLeaderAndItsLatestHeader(t *testing.T) {
 	require.Empty(t, resumed.Key())
 }
 
+// Observe first reads the current leader and then starts a watch. Between those two steps, one leader comes and
+// goes, and another takes over. Observe must report both.
 func TestAnObserverSeesALeaderThatResignsImmediately(t *testing.T) {
 	client := connect(t, clientv3.Config{})
 	election := concurrency.NewElection(must(concurrency.NewSession(client)), "election")

@@ -25,6 +25,6 @@ func TestKeepAliveAcceptsAnyContext(t *testing.T) {
 	require.NoError(t, err)
 	require.NotNil(t, <-renewals)
 	cancel()
-	for range renewals { // The channel is closed once the client has found the context among its readers.
+	for range renewals { // The loop ends when the client has handled the cancellation without a panic.
 	}
 }

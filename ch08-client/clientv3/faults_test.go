@@ -36,6 +36,8 @@ func TestALeaseSurvivesWhenItsMemberIsCutOff(t *testing.T) {
 	})
 }
 
+// Two KeepAlive calls renew the same lease through a member that is then cut off. Only the call that uses
+// WithRequireLeader has its channel closed. The other one continues when the member is back.
 func TestOnlyCallersThatRequireALeaderAreToldThatItIsLost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, _, followers := startThree(t)
@@ -57,8 +59,9 @@ func TestOnlyCallersThatRequireALeaderAreToldThatItIsLost(t *testing.T) {
 	})
 }
 
-// The read that lists a service's servers is serializable, and Lock passes ErrNoLeader on to a caller
-// that has asked for it, instead of retrying.
+// A member that is cut off can still list a service's endpoints, because that read is serializable. With
+// WithRequireLeader, Get and Lock return ErrNoLeader and Observe closes its channel, instead of retrying until
+// the context expires.
 func TestWhatStillWorksAtAMemberWithoutALeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, _, followers := startThree(t)

@@ -19,7 +19,8 @@ func requireAdvance(t *testing.T, r *renewals, at float64, due, overdue []LeaseI
 	require.Equal(t, overdue, gotOverdue, "overdue at %v s; %s", at, why)
 }
 
-// TestRenewalsOverTime follows a lease with a TTL of nine seconds until the client gives up on it.
+// TestRenewalsOverTime follows lease 7, whose TTL is nine seconds. Its only response arrives at 1 s, so the
+// client gives up on it at 11 s, after the TTL and giveUpDelay. K1 and K2 are invariants in keepalive_core.go.
 func TestRenewalsOverTime(t *testing.T) {
 	r, lease := newRenewals(6*time.Second), []LeaseID{7}
 	r.add(7, second(0))
@@ -41,6 +42,9 @@ func TestRenewalsOverTime(t *testing.T) {
 	require.False(t, ok)
 }
 
+// A lease that has never had a response is abandoned once the member has been silent for 6 s (invariant K3 in
+// keepalive_core.go). The member's last response, at 5 s, says that lease 1 is gone, so leases 2 and 3 are
+// abandoned at 11 s. Adding lease 2 a second time does not postpone that.
 func TestALeaseWithoutResponsesIsAbandoned(t *testing.T) {
 	r := newRenewals(6 * time.Second)
 	for _, id := range []LeaseID{3, 2, 1} {

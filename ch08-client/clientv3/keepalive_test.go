@@ -60,7 +60,8 @@ func clientOf(t *testing.T, lessor *slowLessor) *Client {
 	})
 }
 
-// The member needs 15 s to renew all leases once, longer than the client waits for a first response.
+// The member needs 15 s to renew all leases once, which is longer than the 6 s that the client waits for a first
+// response. The client must not give up on any lease, because the member keeps responding for the others.
 func TestManyLeasesAreKeptAlive(t *testing.T) {
 	leases := 300
 	if testenv.All() {

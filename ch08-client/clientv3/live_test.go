@@ -193,6 +193,8 @@ func requireReported(t *testing.T, name string, w WatchChan, written []string, l
 	require.Equal(t, want, got, "watch on %s", name)
 }
 
+// A watch fails if it starts before the compacted revision or if its range is empty, but it may start exactly at
+// the compacted revision. The second half of the test checks WithFilterPut and RequestProgress.
 func TestWatchErrorsAndOptions(t *testing.T) {
 	c := open(t, Config{Endpoints: []string{startEtcd(t)}})
 	ctx := soon(t)
@@ -222,6 +224,7 @@ func TestWatchErrorsAndOptions(t *testing.T) {
 	second := <-w
 	require.Len(t, second.Events, 3, "the watch starts at the compacted revision")
 	cancel()
+	// Canceling the context must close the channel.
 	for range w {
 	}
 	filtered := c.Watch(ctx, "k", WithFilterPut())
@@ -256,6 +259,9 @@ func TestStreamsEndWithTheirLastWatch(t *testing.T) {
 	require.Eventually(t, func() bool { return count() == 0 }, 10*time.Second, time.Millisecond)
 }
 
+// The test makes each lease call against a real etcd. A KeepAlive channel must be closed if its lease does not
+// exist, if its context is canceled, or if the client's Lease is closed. Otherwise the loop that reads it would
+// not end.
 func TestLeases(t *testing.T) {
 	c := open(t, Config{Endpoints: []string{startEtcd(t)}})
 	ctx := soon(t)
@@ -295,6 +301,7 @@ func TestLeases(t *testing.T) {
 	}
 }
 
+// The test makes the maintenance and cluster calls against a real etcd with one member.
 func TestMaintenance(t *testing.T) {
 	server := startEtcd(t)
 	c := open(t, Config{Endpoints: []string{server}})
@@ -327,6 +334,7 @@ func TestMaintenance(t *testing.T) {
 	members, err := c.MemberList(ctx, WithSerializable())
 	require.NoError(t, err)
 	require.Len(t, members.Members, 1)
+	// No member has the ID 1.
 	_, err = c.MoveLeader(ctx, 1)
 	require.Equal(t, rpctypes.ErrBadLeaderTransferee, err)
 	require.NoError(t, c.Sync(ctx))

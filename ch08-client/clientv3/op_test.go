@@ -71,6 +71,7 @@ func TestWatchOptionsCanBeReadBack(t *testing.T) {
 	require.False(t, OpGet("a").IsSortSet())
 }
 
+// A transaction is a write if any of its branches contains a write, however deeply that write is nested.
 func TestIsWrite(t *testing.T) {
 	read := OpTxn(nil, []Op{OpGet("a")}, []Op{OpTxn(nil, []Op{OpGet("b")}, nil)})
 	require.False(t, read.IsWrite())

@@ -75,7 +75,9 @@ func (s *restarted) Watch(stream grpc.BidiStreamingServer[pb.WatchRequest, pb.Wa
 	return nil
 }
 
-// When a member restarts, its clients can lose their tokens and the leader at the same time.
+// When a member restarts, its clients can lose their tokens and the leader at the same time. Here the first
+// watch request is refused because of its token, and the next two sign-ins fail. The client must keep trying
+// until the watch is created.
 func TestAWatchContinuesAfterALostTokenAndALostLeader(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
@@ -90,6 +92,7 @@ func TestAWatchContinuesAfterALostTokenAndALostLeader(t *testing.T) {
 	require.NoError(t, r.Err())
 	require.True(t, r.Created)
 
+	// The next sign-in counts as the third, which fails. With DisableRetry, New must return that error.
 	member.signIns.Store(2)
 	_, err = New(Config{Endpoints: c.Endpoints(), Username: "al", Password: "secret", DisableRetry: true})
 	require.ErrorContains(t, err, "proposal dropped")

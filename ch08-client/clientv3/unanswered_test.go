@@ -101,6 +101,8 @@ func TestAnUnansweredCallReportsTheFailedStep(t *testing.T) {
 	}
 }
 
+// If the client used the proxy, it would fail to connect to the proxy's unused address. It must instead try to
+// resolve the member's name itself, and fail at that step.
 func TestAProxyInTheEnvironmentIsIgnored(t *testing.T) {
 	t.Setenv("HTTPS_PROXY", unusedAddress(t))
 	client := open(t, Config{Endpoints: []string{"member.invalid:2379"}})
@@ -170,8 +172,9 @@ func TestAFailureIsReportedUntilAnAttemptGetsFurther(t *testing.T) {
 	require.Contains(t, says(), "m1: TLS: ", "a timeout does not replace the reason")
 }
 
-// The client infers what went wrong from the first bytes that it reads. It cannot rely on an
-// explanation, because a server may close the connection before the client has read one.
+// The client infers what went wrong from its first read, because a server may close the connection without an
+// explanation. Each row has the bytes or the error that the read returned, whether the connection uses TLS, and
+// the expected step and reason.
 func TestFirstBytesRevealWhyAConnectionFailed(t *testing.T) {
 	broken := &net.OpError{Op: "write", Err: syscall.EPIPE}
 	for _, c := range []struct {

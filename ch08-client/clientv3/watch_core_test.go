@@ -13,10 +13,12 @@ import (
 
 func header(rev int64) *pb.ResponseHeader { return &pb.ResponseHeader{Revision: rev} }
 
+// created returns the server's confirmation of the watch with the given ID, at the store's revision rev.
 func created(id, rev int64) *pb.WatchResponse {
 	return &pb.WatchResponse{Header: header(rev), WatchId: id, Created: true}
 }
 
+// events returns a response for the watch with the given ID that has one event at each of the revisions.
 func events(id int64, revs ...int64) *pb.WatchResponse {
 	r := &pb.WatchResponse{WatchId: id, Header: header(revs[len(revs)-1])}
 	for _, rev := range revs {
@@ -73,6 +75,8 @@ func TestAWatchFromNowOnResumesWhereItWasCreated(t *testing.T) {
 	require.Equal(t, []int64{42}, starts(c.requests()), "the watch resumes after the revision at which it was created")
 }
 
+// A progress notification for one watch moves the revision at which that watch resumes. A notification for all
+// watches is reported to each, but moves none. So the first watch still resumes at 5, and the second after 25.
 func TestProgressMovesTheResumePointOfItsWatchOnly(t *testing.T) {
 	c := newWatchCore()
 	c.add(newWatchState(OpWatch("a", WithRev(5))))
@@ -111,6 +115,8 @@ func TestFragmentsAreJoinedAndDroppedWhenTheStreamBreaks(t *testing.T) {
 	require.Equal(t, []int64{6, 6, 7}, revisions(reports[0].response), "both events of revision 6, once each")
 }
 
+// A response that refuses a watch has no watch ID. The server responds in the order of the requests, so the
+// second response must be reported to the second watch.
 func TestRefusedCreationsAreMatchedByOrder(t *testing.T) {
 	c := newWatchCore()
 	a, b, d := newWatchState(OpWatch("a")), newWatchState(OpWatch("b")), newWatchState(OpWatch("d"))
@@ -264,7 +270,8 @@ func (m *fakeMember) deliver(r *pb.WatchResponse) {
 	}
 }
 
-// An invalid response from a server must not crash the client's process.
+// A faulty server confirms two watches with the same ID, 0. The client must end the second watch with an error
+// instead of crashing.
 func TestADuplicateWatchIDEndsTheSecondWatch(t *testing.T) {
 	c := newWatchCore()
 	c.add(newWatchState(OpWatch("a")))

@@ -12,6 +12,8 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
+// The picture has one band for each watch request. The first stream delivers revision 2 and loses revision 3,
+// which the second stream then delivers. The event at the start of each band must match what the scene prints.
 func TestThePictureShowsTheEventsThatTheCallerGets(t *testing.T) {
 	var printed strings.Builder
 	var picture lang.Picture

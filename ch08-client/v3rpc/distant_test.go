@@ -110,6 +110,8 @@ func TestCallsNeedNoMoreRoundTripsThanInEtcd(t *testing.T) {
 	})
 }
 
+// A member can reject these two calls from its own state. If it asked the other members first, virtual time
+// would pass.
 func TestAMemberRejectsWhatItCanWithoutAskingTheOthers(t *testing.T) {
 	inCluster(t, 50*time.Millisecond, 0, func(t *testing.T, c *cluster) {
 		a := newAccounts(t, c)

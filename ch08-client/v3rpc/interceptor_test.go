@@ -131,6 +131,8 @@ func TestLearnerServesStatusAndSerializableRange(t *testing.T) {
 	require.Equal(t, rpctypes.ErrGPRCNotSupportedForLearner, err)
 }
 
+// The test makes four calls with different outcomes and client versions. Only the successful one sends a
+// message, and the invalid status code 99 is counted as Unknown.
 func TestInterceptorCountsCallsByCodeAndClient(t *testing.T) {
 	// Reset the counters, which an earlier run has incremented if -count is greater than 1.
 	for _, counted := range []*prometheus.CounterVec{rpcsStarted, messagesSent, rpcsHandled} {

@@ -13,7 +13,8 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// The expected responses were recorded from etcd 3.4.23.
+// The test grants, inspects, lists and revokes leases, including duplicate and missing ones. The expected
+// responses were recorded from etcd 3.4.23.
 func TestLeases(t *testing.T) {
 	b := newTestServer(t, nil)
 	leases := stub.NewLeaseClient(b.dial())

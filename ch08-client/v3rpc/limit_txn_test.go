@@ -48,6 +48,8 @@ func deeperThan(b []byte, levels int) bool {
 	return measureTxn(b, levels-1) != nil
 }
 
+// measureTxn must find the exact depth of a transaction without decoding it. For random transactions, it must
+// also reject nothing that checkTxnShape would accept after decoding.
 func TestTheDepthOfATransactionIsMeasuredOnItsEncoding(t *testing.T) {
 	require.False(t, deeperThan(nested(1), 1))
 	for _, n := range []int{2, 3, 128, 129, 5000} {
@@ -72,6 +74,7 @@ func TestInvalidEncodingsCannotHideTheirDepth(t *testing.T) {
 	whole := nested(40)
 	const overflowingField = "\x20\xff\xff\xff\xff\xff\xff\xff\xff\xff\x7f" // the decoder skips it
 	require.True(t, deeperThan(append([]byte(overflowingField), whole...), 3))
+	// A truncated encoding must not cause a panic. The result does not matter.
 	for cut := range whole {
 		deeperThan(whole[:cut], 100)
 	}
@@ -105,6 +108,7 @@ func TestTooManyOperationsAreRefusedBeforeDecoding(t *testing.T) {
 		{"as deep as the limit of operations", 128, nested(129), nil},
 		{"one level more", 128, nested(130), rpctypes.ErrGRPCTooManyOps},
 		{"very deep", 128, deep, rpctypes.ErrGRPCTooManyOps},
+		// The two bytes encode one empty comparison.
 		{"very wide", 128, bytes.Repeat([]byte{0x0a, 0}, 1_000_000), rpctypes.ErrGRPCTooManyOps},
 		{"as deep as the limit for responses", 1_000_000, nested(5000), nil},
 		{"one level more than that", 1_000_000, nested(5001), rpctypes.ErrGRPCTooManyOps},

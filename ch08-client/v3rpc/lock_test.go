@@ -28,6 +28,9 @@ func grantLeases(t *testing.T, conn *grpc.ClientConn, ids ...int64) {
 	}
 }
 
+// A client's Lock call fails at a follower that is cut off, and the client then gets the lock from the leader
+// with the same lease. When the follower reconnects, it must not clean up after the failed call by deleting the
+// client's key, or a rival could take the lock too.
 func TestRegression_L9_AFailedLockCallDoesNotReleaseALaterOne(t *testing.T) {
 	const previous, holder, rival = 1, 2, 3 // the leases of three clients
 	for name, cutAfter := range map[string]time.Duration{
@@ -63,7 +66,8 @@ func TestRegression_L9_AFailedLockCallDoesNotReleaseALaterOne(t *testing.T) {
 	}
 }
 
-// The error lets the client try another member.
+// A member that is cut off must fail a Lock call with a timeout instead of waiting forever, so that the client
+// can try another member.
 func TestALockCallFailsAtAMemberWithoutAMajority(t *testing.T) {
 	inCluster(t, 0, 0, func(t *testing.T, c *cluster) {
 		grantLeases(t, c.leader(), 1)

@@ -61,6 +61,8 @@ func TestSnapshot(t *testing.T) {
 	require.NoError(t, store.Close())
 }
 
+// The call always goes to member 1, and member 7 is a learner. Each row has the ID of the member that should
+// take over, followed by the ID of the current leader.
 func TestMoveLeader(t *testing.T) {
 	b := newTestServer(t, nil)
 	maintenance := stub.NewMaintenanceClient(b.dial())
@@ -86,6 +88,7 @@ func TestMoveLeader(t *testing.T) {
 	}
 }
 
+// Defragment succeeds, responds without a header, and leaves the revision unchanged.
 func TestDefragment(t *testing.T) {
 	b := newTestServer(t, nil)
 	b.put("1", "a")

@@ -26,6 +26,8 @@ func sleepingService(service string, d time.Duration) grpc.ServiceDesc {
 		}}}}
 }
 
+// A call is logged if its duration (takes) exceeds the threshold (slow), except for calls such as Lock that are
+// meant to wait. An empty want means that no warning is expected.
 func TestSlowCallsAreLogged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for _, c := range []struct {

@@ -80,6 +80,7 @@ func TestRegression_A1_PermissionIsCheckedForTheWatchedInterval(t *testing.T) {
 		"the stream continues with this key only")
 
 	for _, row := range []struct{ token, want string }{
+		// Even the permitted key cannot be watched without a token, or with an unknown one.
 		{"", "code = InvalidArgument desc = etcdserver: user name is empty"},
 		{"gone", "code = Unauthenticated desc = etcdserver: invalid auth token"},
 	} {
@@ -108,6 +109,7 @@ func TestEachKindOfCallerIsChecked(t *testing.T) {
 		{"Root", [4]error{
 			rpctypes.ErrGRPCUserEmpty, rpctypes.ErrGRPCPermissionDenied, nil, rpctypes.ErrGRPCInvalidAuthToken,
 		}},
+		// The interceptor admits everyone here, because the server checks the keys of the request later.
 		{"Keys", [4]error{nil, nil, nil, nil}},
 	} {
 		name, want := row.name, row.want
@@ -135,6 +137,8 @@ func TestEachKindOfCallerIsChecked(t *testing.T) {
 	})
 }
 
+// The token of a call comes from the metadata key "token" or, if that is absent, from "authorization". The
+// arguments of the helper are pairs of metadata keys and values.
 func TestCredentialsOfACall(t *testing.T) {
 	token := func(with ...string) string { return auth.CredentialsFrom(withCredentials(callContext(with...))).Token }
 	require.Equal(t, "", token())

@@ -179,6 +179,7 @@ func TestClusterStatusRequiresAUser(t *testing.T) {
 		_, err := stub.NewKVClient(a.keys).Compact(al, &pb.CompactionRequest{Revision: 1})
 		require.ErrorIs(t, err, rpctypes.ErrGRPCPermissionDenied)
 
+		// Stop the two members that the client is not connected to.
 		c.members[c.late].Stop()
 		c.members[(c.late+2)%3].Stop()
 		stopped := time.Now()
@@ -188,8 +189,8 @@ func TestClusterStatusRequiresAUser(t *testing.T) {
 	})
 }
 
-// In etcd 3.4, the NOSPACE alarm turns off the permission checks of writes, and clearing one alarm also
-// lifts the other.
+// Permissions are still checked during a NOSPACE alarm, and clearing a CORRUPT alarm leaves NOSPACE in force.
+// etcd 3.4 gets both of these wrong.
 func TestAnAlarmDoesNotAffectOtherChecks(t *testing.T) {
 	inCluster(t, 0, 0, func(t *testing.T, c *cluster) {
 		a := newAccounts(t, c)
@@ -212,7 +213,8 @@ func TestAnAlarmDoesNotAffectOtherChecks(t *testing.T) {
 	})
 }
 
-// Only the leader knows that this learner is not ready, so the error shows that it handled the request.
+// Only the leader can tell that the learner is not ready. That error therefore shows that the follower forwarded
+// the promotion, and that the leader accepted the caller.
 func TestAFollowerForwardsAPromotionWhileAuthenticationIsEnabled(t *testing.T) {
 	inCluster(t, 0, 0, func(t *testing.T, c *cluster) {
 		root := newAccounts(t, c).ctx()
@@ -312,8 +314,9 @@ func TestStreamsEndWhenTheirPermissionIsRevoked(t *testing.T) {
 	})
 }
 
-// Operators turn authentication on while their clients are running. The clients sign in when their next
-// call is rejected, but nothing would make them restart a watch.
+// Streams that were opened before authentication was enabled must keep delivering events. Operators enable it
+// while their clients are running. A client signs in when its next call is rejected, but nothing would make it
+// restart a watch.
 func TestStreamsFromBeforeAuthenticationContinue(t *testing.T) {
 	inLateCluster(t, func(t *testing.T, c *cluster) {
 		conn := c.conns[c.late]

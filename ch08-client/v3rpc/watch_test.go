@@ -55,6 +55,7 @@ func TestWatchConversations(t *testing.T) {
 		{"W3: from a future revision", []step{{watch(&pb.WatchCreateRequest{StartRevision: 100}), []string{"id=0 rev=8 created"}}}},
 		{"with previous values", []step{{watch(&pb.WatchCreateRequest{StartRevision: 6, PrevKv: true}),
 			[]string{"id=0 rev=8 created", "id=0 rev=8 PUT a@6 was@5 PUT a@7 was@6"}}}},
+		// Filter 0 drops puts, filter 1 drops deletes, and filter 9 does not exist.
 		{"no puts, and an unknown filter", []step{
 			{watch(&pb.WatchCreateRequest{StartRevision: 5, Filters: []pb.WatchCreateRequest_FilterType{9, 0}}),
 				[]string{"id=0 rev=8 created"}},
@@ -235,6 +236,8 @@ func TestRegression_W8_FragmentsStayTogether(t *testing.T) {
 	require.LessOrEqual(t, parts[2], 4, "without the option there are no fragments")
 }
 
+// Each event takes 10 bytes and the rest of the response takes 5, so a response with three events has 35 bytes.
+// Each row has the number of events, the number that should fit, and the size limit.
 func TestFittingEvents(t *testing.T) {
 	ten := mvcc.Event(make([]byte, 8)) // takes up 10 bytes in a response
 	for _, c := range []struct {
@@ -333,6 +336,8 @@ func TestStreamsEndWhenTheMemberStopsOrDrains(t *testing.T) {
 	}
 }
 
+// When the member loses its leader, it ends the stream that requires one through the "hasleader" metadata. The
+// other stream continues.
 func TestStreamsWithoutLeaderEnd(t *testing.T) {
 	b := newTestServer(t, nil)
 	patient := b.watch(t.Context())
@@ -359,6 +364,7 @@ func TestASlowClientDelaysOnlyItself(t *testing.T) {
 		last = b.put(value, "a")
 		require.Equal(t, fmt.Sprintf("id=0 rev=%d PUT a@%d", last, last), format(quick.recv()))
 	}
+	// A victim is a watcher whose events did not fit into the outbox of its stream.
 	require.NotZero(t, b.store.Watchers().Victims, "15 MiB of events do not fit into an outbox of 4 MiB")
 	b.requireGuarantees(mvcctest.Watch{Key: []byte("a"), StartRev: 2, Through: last}, slow.until(last))
 	require.Zero(t, b.store.Watchers().Victims)
@@ -452,6 +458,8 @@ func TestADisconnectRemovesTheClientsWatchers(t *testing.T) {
 	require.Equal(t, before, value(watchFailures.receive), "disconnecting is not a failure")
 }
 
+// For each configured interval of progress notifications, the map gives the interval that is used. Zero selects
+// the default, and the minimum is 100 ms.
 func TestProgressIsNotSentTooOften(t *testing.T) {
 	for wanted, interval := range map[time.Duration]time.Duration{
 		0: 10 * time.Minute, time.Millisecond: 100 * time.Millisecond, time.Hour: time.Hour,

@@ -9,6 +9,9 @@ import (
 	"insideetcd/ch08-client/clientv3/concurrency"
 )
 
+// Two sessions campaign while a third observes every value that the leader announces. The second session is
+// elected when the first resigns. Finally, ResumeElection lets yet another session proclaim and resign in its
+// place.
 func TestElection(t *testing.T) {
 	s := newServer(t)
 	ctx := soon(t)
@@ -40,6 +43,7 @@ func TestElection(t *testing.T) {
 	require.NoError(t, resumed.Resign(ctx))
 	require.Equal(t, concurrency.ErrElectionNotLeader, two.Proclaim(ctx, "lost"))
 	stop()
+	// Canceling the context must close the channel, or this loop would never end.
 	for range observed {
 	}
 }

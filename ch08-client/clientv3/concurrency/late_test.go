@@ -27,6 +27,8 @@ func TestUnlockAfterAFailedLock(t *testing.T) {
 	require.NoError(t, m.Lock(soon(t)))
 
 	short, cancel := context.WithCancel(soon(t))
+	// The slow network makes Lock fail, by canceling its context. The slower one, which then replaces it, holds
+	// back every request until healed is closed.
 	slow, healed := network(func(ctx context.Context, _ any, _ func(context.Context) error) error {
 		cancel()
 		<-ctx.Done()

@@ -9,6 +9,8 @@ import (
 	"insideetcd/ch08-client/clientv3/concurrency"
 )
 
+// The lock passes from a to b to c, in the order in which they called Lock. Each owner has a higher fencing
+// token than the last, and only the current owner satisfies IsOwner (invariant P5 in queue.go).
 func TestWaitersGetTheLockInOrder(t *testing.T) {
 	s := newServer(t)
 	ctx := soon(t)
@@ -42,7 +44,8 @@ func TestWaitersGetTheLockInOrder(t *testing.T) {
 	require.Equal(t, concurrency.ErrLockReleased, b.Unlock(ctx))
 }
 
-// When the lock is released, only the next waiter wakes up, and it sends a single request.
+// When the lock is released, only the next waiter wakes up, and it sends a single read (invariant P4 in
+// queue.go). The expected total is the first Unlock, plus one read and one Unlock for each waiter.
 func TestPassingTheLockTakesOneRequest(t *testing.T) {
 	const waiters = 50
 	s := newServer(t)

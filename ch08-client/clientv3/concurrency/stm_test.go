@@ -45,6 +45,7 @@ func TestTransfersKeepTheSum(t *testing.T) {
 		return nil
 	})
 	require.NoError(t, err)
+	// If the function returns an error, NewSTM gives up and returns that error.
 	noMoney := errors.New("no money")
 	r, err := concurrency.NewSTM(c, func(concurrency.STM) error { return noMoney })
 	require.Nil(t, r)
@@ -56,6 +57,8 @@ func balance(m concurrency.STM, account string) int {
 	return n
 }
 
+// A transaction may have at most 128 comparisons. ReadCommitted does not compare the keys that it has read, so
+// it can read 200 of them.
 func TestReadCommittedMayReadMoreKeysThanFitInATransaction(t *testing.T) {
 	_, err := concurrency.NewSTM(newServer(t).client(), func(m concurrency.STM) error {
 		for i := range 200 {
@@ -66,8 +69,9 @@ func TestReadCommittedMayReadMoreKeysThanFitInATransaction(t *testing.T) {
 	require.NoError(t, err)
 }
 
-// TestIsolation lets another client write at chosen points during the first attempt of a transaction,
-// and checks how many attempts each isolation level needs.
+// TestIsolation checks how many attempts each isolation level needs if another client writes during the first
+// attempt. That client changes a key that the transaction has read (column read), a key that it only writes
+// (written), or a key that it is about to read for the first time (between).
 func TestIsolation(t *testing.T) {
 	s := newServer(t)
 	c := s.client()

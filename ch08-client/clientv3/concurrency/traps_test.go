@@ -15,6 +15,8 @@ import (
 
 // Each test in this file covers one thing that commonly goes wrong with a lock.
 
+// A Lock whose context is canceled removes its key from the queue, and its session can wait again later. Unlock
+// releases the lock even if its context is already canceled.
 func TestContextEndsWhileWaiting(t *testing.T) {
 	s := newServer(t)
 	ctx := soon(t)
@@ -58,6 +60,8 @@ func TestAWaiterWhoseKeyIsDeletedRejoinsTheQueue(t *testing.T) {
 	require.Greater(t, b.FencingToken(), token, "P1: the session needs a new key to become the owner")
 }
 
+// Two sessions are waiting for the lock when one is closed and the lease of the other is revoked. Neither may
+// get the lock when the owner releases it.
 func TestSessionEndsWhileWaiting(t *testing.T) {
 	s := newServer(t)
 	ctx, client := soon(t), s.client()
@@ -78,6 +82,8 @@ func TestSessionEndsWhileWaiting(t *testing.T) {
 	requireWaiting(t, client, "lock", 0)
 }
 
+// When the owner's lease is revoked, another session can take the lock, with a higher fencing token. The former
+// owner finds out later, and its Unlock does no harm.
 func TestSessionEndsWhileHolding(t *testing.T) {
 	s := newServer(t)
 	ctx := soon(t)
@@ -97,6 +103,8 @@ func TestSessionEndsWhileHolding(t *testing.T) {
 	require.Equal(t, rpctypes.ErrLeaseNotFound, session.Close())
 }
 
+// A session that holds a lock can lock it again, even through another Mutex, and keeps its one key and its
+// fencing token. If such a call fails, the session still holds the lock.
 func TestOneSessionCanLockTwice(t *testing.T) {
 	s := newServer(t)
 	ctx, session := soon(t), s.session()

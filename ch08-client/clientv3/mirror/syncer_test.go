@@ -81,6 +81,8 @@ func TestBaseAndUpdatesReproduceTheStore(t *testing.T) {
 	}
 }
 
+// SyncBase reports an error if its revision has been compacted or its context is canceled. SyncUpdates panics if
+// it has no revision to start from, because none was given and SyncBase has not been called.
 func TestACopyThatIsIncompleteEndsWithAnError(t *testing.T) {
 	ctx := soon(t)
 	client := v3rpctest.Client(t, v3rpctest.Start(t))
@@ -100,6 +102,8 @@ func TestACopyThatIsIncompleteEndsWithAnError(t *testing.T) {
 	require.Panics(t, func() { NewSyncer(client, "", 0).SyncUpdates(ctx) })
 }
 
+// A caller may read the updates and the error channel before it has read any batch of the base. The two batches
+// wait in their channel.
 func TestTheChannelsOfASyncerCanBeUsedInAnyOrder(t *testing.T) {
 	ctx := soon(t)
 	client := v3rpctest.Client(t, v3rpctest.Start(t))

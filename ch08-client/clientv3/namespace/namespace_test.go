@@ -188,6 +188,8 @@ func TestALeaseListsOnlyKeysInTheNamespace(t *testing.T) {
 	require.Equal(t, [][]byte{[]byte("a")}, r.Keys)
 }
 
+// The channel of a watch in a namespace is closed when its context is canceled or when the Watcher is closed.
+// Otherwise the empty loops would never end. A watch that is started after Close gets a closed channel.
 func TestWatchesEnd(t *testing.T) {
 	ctx, cancel := context.WithCancel(soon(t))
 	client := v3rpctest.Client(t, v3rpctest.Start(t))

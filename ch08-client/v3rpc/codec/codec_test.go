@@ -106,6 +106,8 @@ func TestCodecWritesTheProtobufEncoding(t *testing.T) {
 			for _, v := range []any{a.own, a.proto} {
 				got, err := Codec{}.Marshal(v)
 				require.NoError(t, err)
+				// Only this one response is sent as several buffers. All the others are encoded into a single
+				// buffer.
 				require.Equal(t, v == a.own && a.name == "range in pieces", len(got) > 1)
 				require.True(t, bytes.Equal(want, got.Materialize()), "%T: the bytes differ from protobuf's", v)
 				got.Free()

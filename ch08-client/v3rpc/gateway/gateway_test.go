@@ -167,6 +167,9 @@ func TestAWatchContinuesAfterTheEndOfItsBody(t *testing.T) {
 	u.waitEnd(t)
 }
 
+// Each row has a request, the expected HTTP status, and a part of the expected body. The fake Put responds with
+// the metadata that it received: the values of "authorization" and "token", and the number of values of
+// "grpcgateway-accept", which the gateway adds to every call.
 func TestUnusualRequests(t *testing.T) {
 	_, address := serving(t, 4096)
 	deep := strings.Repeat(`{"success":[{"request_txn":`, maxDepth) + "{}" + strings.Repeat("}]}", maxDepth)
@@ -183,6 +186,7 @@ func TestUnusualRequests(t *testing.T) {
 		{"an unimplemented method",
 			exchange{path: "/v3/lease/grant", body: "{}"}, 501, "method LeaseGrant not implemented"},
 		{"two fields of a oneof", exchange{path: "/v3/kv/txn", body: `{"success":[{"request_put":{},"request_range":{}}]}`}, 400, "request_put cannot be given together with request_range"},
+		// The gateway accepts this request. The error comes from the fake server, which has no Txn method.
 		{"null in a list", exchange{path: "/v3/kv/txn", body: `{"success":[null]}`}, 501, "not implemented"},
 		{"too large", exchange{path: "/v3/kv/put", body: `{"key":"` + strings.Repeat("A", 5000) + `"}`},
 			400, errTooLarge.Error()},
@@ -202,6 +206,8 @@ func TestUnusualRequests(t *testing.T) {
 	require.Contains(t, got.body, "nest more than 1000 deep")
 }
 
+// The next handler responds with 418. The gateway keeps only the paths below /v3/ and /v3beta/, and responds
+// with 404 if it does not know them.
 func TestOtherPathsReachTheNextHandler(t *testing.T) {
 	next := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusTeapot) })
 	h := NewHandler(nil, 1, next)

@@ -17,7 +17,8 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// The test runs in virtual time, in which only waiting takes any time.
+// Eight clients request a large value and do not read the response. Another client's read must take no virtual
+// time, which shows that it did not wait. An hour later, the eight can still read their whole responses.
 func TestUnreadResponsesNeitherDelayOthersNorAreCutOff(t *testing.T) {
 	withLimits(t, 100, func(m *limited) {
 		var readers []*bufio.Reader

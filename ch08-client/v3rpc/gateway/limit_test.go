@@ -160,6 +160,8 @@ func calls(n int, method string, missing int, requests ...proto.Message) []byte 
 	return out.Bytes()
 }
 
+// post returns an HTTP request with the given body. Its Content-Length is too high by the value of missing, so
+// that the server waits for more.
 func post(path, body string, missing int) []byte {
 	return fmt.Appendf(nil, "POST %s HTTP/1.1\r\nHost: x\r\nContent-Type: application/x-www-form-urlencoded\r\nContent-Length: %d\r\n\r\n%s", path, len(body)+missing, body)
 }
@@ -235,6 +237,8 @@ func TestAnIdleConnectionStaysOpenWhileThereIsRoom(t *testing.T) {
 	})
 }
 
+// A gRPC watch and a JSON watch occupy the only two connections that the member allows. Authentication is off,
+// so neither may be closed to make room for a new client.
 func TestAWatcherKeepsItsConnection(t *testing.T) {
 	withLimits(t, 2, func(m *limited) {
 		m.dial(calls(1, "Watch/Watch", 0, watchOf([]byte("a"), 0)))
@@ -315,6 +319,7 @@ func TestASignInWaitsForThePasswordSemaphore(t *testing.T) {
 func TestAnUnreadSnapshotTimesOut(t *testing.T) {
 	withLimits(t, 2, func(m *limited) {
 		request := calls(1, "Maintenance/Snapshot", 0, &pb.SnapshotRequest{})
+		// The extra bytes are an empty DATA frame that ends the request on stream 1.
 		conn := m.dial(append(request, 0, 0, 0, byte(http2.FrameData), byte(http2.FlagDataEndStream), 0, 0, 0, 1))
 		time.Sleep(time.Minute)
 		require.NoError(m.t, conn.SetReadDeadline(time.Now().Add(time.Second)))

@@ -60,6 +60,7 @@ func TestErrorsEqualTheRecordedList(t *testing.T) {
 	require.Greater(t, rows, 60)
 }
 
+// Error maps a gRPC status to the client-side error with the same message. It returns any other error unchanged.
 func TestErrorFindsTheValueByMessage(t *testing.T) {
 	sent := status.Error(codes.InvalidArgument, "etcdserver: key is not provided")
 	require.True(t, Error(sent) == ErrEmptyKey, "client values compare with ==")

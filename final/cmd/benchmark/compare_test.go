@@ -29,7 +29,9 @@ var exampleTable = []comparison{
 	{row{"get-3m", named("get"), shapes[1]}, []side{measured("ours"), measured("etcd 1")}},
 }
 
-// The ratios to etcd 2 are 2, 1/2 and 1. Their median is not the ratio of the medians.
+// A row shows the median and the range of the CPU time, the operations per second, and the ratio of our CPU time
+// to that of the server in the row. Ratios are taken round by round. Those to etcd 2 are 2, 1/2 and 1, so their
+// median is 1, although the ratio of the medians is 1/2.
 func TestTheTableShowsMediansAndRatiosPerRound(t *testing.T) {
 	var out bytes.Buffer
 	printTable(&out, exampleTable)
@@ -43,7 +45,8 @@ func TestTheTableShowsMediansAndRatiosPerRound(t *testing.T) {
 	}, rowsOf(out.String())[2:])
 }
 
-// The earlier build is cheaper than etcd 2, but it is not a reference.
+// The best reference is the etcd release with the lowest median CPU time. Our earlier build ("before") needs
+// even less than etcd 2, but it is not a release.
 func TestTheBestReferenceIsTheCheapestRelease(t *testing.T) {
 	require.Equal(t, "etcd 2", exampleTable[0].best().name)
 }

@@ -20,6 +20,7 @@ func TestCPUTimeGrowsWithWork(t *testing.T) {
 		return err == nil && now-before >= 50*time.Millisecond
 	}, time.Minute, time.Millisecond)
 
+	// No process can have this ID, because it is above the limit of Linux.
 	_, err = cpuTime([]int{1 << 23})
 	require.ErrorContains(t, err, "process 8388608")
 }

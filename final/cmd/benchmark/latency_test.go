@@ -61,6 +61,8 @@ func TestACallWithTheWrongOutcomeIsNotMeasured(t *testing.T) {
 	require.ErrorContains(t, err, "lease 1 no longer exists")
 }
 
+// A round trip takes 20 ms here. The map gives the number of round trips that each duration counts as. It is
+// rounded down, unless the duration is within 5 ms of the next multiple.
 func TestTimeForDisksAndCPUsIsNotARoundTrip(t *testing.T) {
 	cond := condition{distance: 20 * ms}
 	for took, want := range map[time.Duration]int{0: 0, 14 * ms: 0, 19 * ms: 1, 20 * ms: 1, 34 * ms: 1, 40 * ms: 2} {
@@ -68,7 +70,9 @@ func TestTimeForDisksAndCPUsIsNotARoundTrip(t *testing.T) {
 	}
 }
 
-// The put is not marked: our earlier build is not a reference, and etcd 1 is faster by only 5 ms.
+// Each cell shows the median latency in milliseconds and, in parentheses, the round trips per call. The last
+// column stays empty for the put, because our earlier build ("before") is not a release, and etcd 1 is faster by
+// only 5 ms.
 func TestTheTableNamesTheReleasesThatNeedFewerRoundTrips(t *testing.T) {
 	var out bytes.Buffer
 	c := runner{out: &out, servers: []server{

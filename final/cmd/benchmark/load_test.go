@@ -188,6 +188,9 @@ func newLoad(t *testing.T, k *fakeKV, name string, o *options) *load {
 	return &load{scenario: s, options: &adapted, conns: conns, members: 1}
 }
 
+// A scenario divides the 300 measured and the 40 warm-up operations by its weight. That leaves 1 and 1 for list,
+// 3 and 1 for list-keys, and 5 and 1 for watch. The fake server counts both kinds, whereas want counts only the
+// measured ones, once for each watcher that they reach.
 func TestScenariosSendExactlyTheExpectedRequests(t *testing.T) {
 	o := small()
 	all := o.total + o.warmup
@@ -302,6 +305,7 @@ func TestIncompleteListsAreErrors(t *testing.T) {
 		l := newLoad(t, &k, name, small())
 		require.NoError(t, l.run(t.Context(), new(side)))
 		delete(k.kvs, "benchmk/00000007")
+		// Keep the second run from creating the deleted key again.
 		l.scenario.readsKeys = false
 		err := l.run(t.Context(), new(side))
 		require.ErrorContains(t, err, want, name)

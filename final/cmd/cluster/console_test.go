@@ -12,6 +12,8 @@ import (
 	"insideetcd/ch08-client/clientv3"
 )
 
+// The map lists, for each expected error message, the console lines that must cause it. At the end, the key and
+// the revision must be as they were before.
 func TestBadInputIsRejectedAndChangesNothing(t *testing.T) {
 	t.Parallel()
 	c := start(t, t.TempDir(), "-n", "1")
@@ -99,6 +101,8 @@ func TestTheConsolesOutputIsBounded(t *testing.T) {
 	c.quit()
 }
 
+// The command k1 kills m1 before any browser has asked for the live page. The page must still show the entries
+// that were in m1's log.
 func TestAMemberThatIsKilledBeforeAPageOpensKeepsItsLog(t *testing.T) {
 	t.Parallel()
 	c := start(t, t.TempDir(), "-n", "1")

@@ -19,6 +19,8 @@ import (
 	"insideetcd/final/drill/incident"
 )
 
+// Without the name of a drill, the command lists the drills. Each entry of the map is an expected error and the
+// arguments that cause it. The file "thesis" stands for a user's data, which a drill must not erase.
 func TestTheDrillsAreListedAndMistakesAreRefused(t *testing.T) {
 	var list strings.Builder
 	require.NoError(t, runDrill(t.Context(), []string{"-lang", "en"}, nil, &list))

@@ -21,6 +21,8 @@ func cutOff(all []memberStatus, number int, term uint64, follows int) []memberSt
 	return all
 }
 
+// Each row has the statuses of the members (see the function members), the expected summary, a part of the
+// expected explanation, and the number of the walk through the code that the page links to.
 func TestDescribeExplainsTheClusterState(t *testing.T) {
 	behind := cutOff(members(3, 1, 1, 1), 3, 7, 0)
 	behind[0].Commit, behind[2].Commit = 22, 19
@@ -43,6 +45,8 @@ func TestDescribeExplainsTheClusterState(t *testing.T) {
 	}
 }
 
+// At first, m1 has committed the entry and m2 has it in its log, which makes two of three. Then m1 goes down and
+// m2 becomes the leader, and the text must explain why the entry has survived.
 func TestDescribeReportsTheFateOfATracedEntry(t *testing.T) {
 	const index, term = 9, 2
 	m := newMoment(members(term, 1, 1, 1), time.Time{})
@@ -64,6 +68,9 @@ func TestTheLastRequestsAreKept(t *testing.T) {
 	require.NotEmpty(t, past.traceAt(1).hops)
 }
 
+// Between 30 s and 70 s, m1 is killed, m2 takes over, m1 returns and m3 is cut off. The timeline must show those
+// events and m1's roles, with times in milliseconds. momentAt finds the latest moment up to a given time, or
+// else the oldest one that is kept.
 func TestTheLastMinuteIsKept(t *testing.T) {
 	var past history
 	for _, step := range []struct {

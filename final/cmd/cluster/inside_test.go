@@ -72,6 +72,8 @@ func TestAMemberReportsItsLogAndItsKeys(t *testing.T) {
 	})
 }
 
+// The report limits the number of entries, keys and revisions, and it escapes and shortens long texts. A second
+// report reuses what the first has already decoded.
 func TestAMembersReportIsLimitedInSize(t *testing.T) {
 	withMember(t, func(s *etcdserver.EtcdServer, c *clientv3.Client, do func(any, error)) {
 		for i := range maxEntries {

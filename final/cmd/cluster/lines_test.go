@@ -77,6 +77,9 @@ func (c bookCluster) connect(m *localcluster.Member) *clientv3.Client {
 	return client
 }
 
+// A recording lists the source lines of etcd that each member has run. The leader handles a put and is then
+// killed. Its recording must contain the put handler, but not the handler of a delete that ran before the
+// recording began.
 func TestARecordingKeepsTheLinesOfAKilledMember(t *testing.T) {
 	testenv.Long(t)
 	const getHandler, putHandler, deleteHandler = 47, 61, 75 // lines in key.go
@@ -104,6 +107,8 @@ func TestARecordingKeepsTheLinesOfAKilledMember(t *testing.T) {
 	assert.Empty(t, lines[leader.Name], "the member has been down all along")
 }
 
+// The values "book" and "latest" of -use select a build of the real etcd. They are refused unless they apply to
+// all members.
 func TestTheRealEtcdRunsOnlyAsEveryMember(t *testing.T) {
 	for _, args := range []string{"-use 2=book", "-use book -use 3=/usr/bin/etcd", "-use 1=latest"} {
 		_, err := parse(flag.NewFlagSet("", flag.ContinueOnError), strings.Fields(args), 0, io.Discard)

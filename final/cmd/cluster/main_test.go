@@ -121,6 +121,8 @@ func (c *program) insist(line, pattern string) (found []string) {
 	return found
 }
 
+// The test traces a put, shows a log, and then kills (k1), tries to stop (s 1) and restarts (r1) m1 from the
+// keyboard. Finally it disconnects m2 through the HTTP interface that the live page uses.
 func TestMembersFailAndReturn(t *testing.T) {
 	t.Parallel()
 	c := start(t, t.TempDir())
@@ -147,6 +149,8 @@ func TestMembersFailAndReturn(t *testing.T) {
 	c.quit()
 }
 
+// Each invalid line in the map must print the message next to it. The rest of the test types valid requests, and
+// checks that unwatch makes room once the limit of watches is reached.
 func TestRequestsCanBeTyped(t *testing.T) {
 	t.Parallel()
 	c := start(t, t.TempDir(), "-n", "1")
@@ -180,6 +184,9 @@ func TestRequestsCanBeTyped(t *testing.T) {
 	c.quit()
 }
 
+// The test kills or disconnects the member that serves the watch, and later kills the leader. The watch must
+// show every put exactly once. Without a member's name, "k" kills the leader, "r" restarts the killed member,
+// and "h" reconnects the disconnected one.
 func TestATypedWatchContinuesWhileMembersFail(t *testing.T) {
 	testenv.Long(t)
 	t.Parallel()
@@ -209,7 +216,9 @@ func TestATypedWatchContinuesWhileMembersFail(t *testing.T) {
 	c.quit()
 }
 
-// Any web page that the reader visits can make the browser send requests to any loopback port.
+// Any web page that the reader visits can make the browser send requests to any loopback port. The cluster must
+// refuse a form that another site posts, and a request with a foreign Host header, which DNS rebinding would
+// produce.
 func TestAWebPageCanDoNothingToTheCluster(t *testing.T) {
 	t.Parallel()
 	c := start(t, t.TempDir(), "-n", "1", "-v")

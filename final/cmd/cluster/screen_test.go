@@ -64,6 +64,7 @@ func TestTheLastLinesOfALogAreShown(t *testing.T) {
 	s.showLog("m1", 2)
 	require.Equal(t, "m1 | old\nm1 | new\n", out.String())
 	require.Len(t, s.lines["m1"], keptLines)
+	// The map gives the number of lines for each argument of the log command, or 0 if the argument is invalid.
 	for argument, want := range map[string]int{
 		"m1": 10, "1": 10, "m1 50": 50, "": 0, "m1 x": 0, "m1 0": 0, "m1 2 3": 0,
 	} {
@@ -82,6 +83,8 @@ func TestTheListOfCommandsFitsTheScreen(t *testing.T) {
 	}
 }
 
+// When the cluster runs the reader's own node from a lab workspace, the suggested etcdctl command must use -C to
+// find the repository. The banner must not offer the trace command.
 func TestTheBannerInAWorkspaceNamesCommandsThatWorkThere(t *testing.T) {
 	var out strings.Builder
 	o := options{root: "/my clone", node: "./mynode"}

@@ -29,6 +29,7 @@ func TestAnInterruptedStormReportsAndCleansUp(t *testing.T) {
 	ctx, interrupt := context.WithCancel(t.Context())
 	c, status := startStorm(t, ctx, "-for", "1h", "-faults", "kill,partition,compact")
 	page := c.await(`(http\S+)en/live`)[1]
+	// Only the storm may inject faults, so a request from the page is refused.
 	response, err := http.Post(page+"members/m1/kill", "", nil)
 	require.NoError(t, err)
 	response.Body.Close()

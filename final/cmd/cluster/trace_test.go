@@ -28,6 +28,7 @@ func TestHopsAreSentWhileAClientReadsThem(t *testing.T) {
 	require.Equal(t, "m1", heard.Member)
 	require.Equal(t, hop.IDs{Index: 2}, heard.IDs)
 
+	// Only one client may read the hops at a time.
 	another, err := http.Get(server.URL)
 	require.NoError(t, err)
 	require.NoError(t, another.Body.Close())

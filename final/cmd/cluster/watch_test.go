@@ -90,6 +90,8 @@ func TestLeaderlessTimeStartsWhenTheOldLeaderWasLastSeen(t *testing.T) {
 	require.Contains(t, out.String(), "m2 is the new leader (term 3), after 1.0 s without one.")
 }
 
+// leaderOf names a member only if a majority of all members follow it, and otherwise returns "". In the last
+// row, m1 and m2 still follow m1 in term 2, while the other three follow m3 in term 3.
 func TestALeaderIsFollowedByAMajority(t *testing.T) {
 	for _, row := range []struct {
 		answers []memberStatus

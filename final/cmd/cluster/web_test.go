@@ -77,6 +77,9 @@ func TestTheHostFlagReachesThePages(t *testing.T) {
 	}
 }
 
+// The -root directory is empty, so there are no sources to show. The live page must still serve its scripts, the
+// timeline of a request and the member's log and keys, and reject bad console input. Once authentication is
+// enabled, it shows only the member's status.
 func TestTheLivePageWorksWithoutSources(t *testing.T) {
 	t.Parallel()
 	c := start(t, t.TempDir(), "-n", "1", "-root", t.TempDir())

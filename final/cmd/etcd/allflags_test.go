@@ -195,6 +195,7 @@ func TestOneErrorNamesAllRefusedFlags(t *testing.T) {
 	}
 	require.NotContains(t, err.Error(), "http://a", "values may be secret")
 
+	// Unknown flags are also reported together, and so are conflicting or invalid environment variables.
 	_, err = parse([]string{"--bogus", "--name=a", "--other=7", "-third"}, nil)
 	require.ErrorIs(t, err, errUsage)
 	require.ErrorContains(t, err, "unknown flag: --bogus, --other, --third")

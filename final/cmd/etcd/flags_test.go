@@ -122,6 +122,7 @@ func TestCorruptionChecksUnderAllTheirNames(t *testing.T) {
 		require.Equal(t, 5*time.Second, o.cfg.CorruptCheckTime)
 		require.Equal(t, 7*time.Second, o.cfg.CompactHashCheckTime)
 	}
+	// An unknown gate, a gate without a value, and a gate that this server cannot enable are errors.
 	for gate, want := range map[string]string{
 		"Nonsense=true":                "unrecognized feature gate: Nonsense",
 		"InitialCorruptCheck":          "the form is NAME=true or NAME=false",

@@ -57,6 +57,8 @@ type stringer struct{}
 
 func (stringer) String() string { return "8e9e" }
 
+// An explicit format overrides the default format of the logger. The levels fatal and panic both suppress
+// errors.
 func TestFormatsAndLevels(t *testing.T) {
 	write := func(lg *slog.Logger) { lg.Error("e"); lg.Log(t.Context(), zaplog.LevelFatal, "f") }
 	require.Contains(t, logged(t, logOptions{level: "info", logger: "slog"}, write), "level=FATAL msg=f")
@@ -67,8 +69,9 @@ func TestFormatsAndLevels(t *testing.T) {
 	require.NotContains(t, logged(t, logOptions{level: "panic", logger: "slog"}, write), "msg=e")
 }
 
-// The error that stops the server is written to the log and to standard error. If the log goes to
-// standard error, the error must appear only once.
+// The error that stops the server is written to the log (inLog) and as plain text to standard error (inText). If
+// the log itself goes to standard error, the error must appear only once: in the log if that is JSON, and as
+// plain text otherwise.
 func TestTheFinalErrorIsWrittenOnce(t *testing.T) {
 	for _, c := range []struct {
 		o             logOptions
@@ -86,6 +89,8 @@ func TestTheFinalErrorIsWrittenOnce(t *testing.T) {
 	}
 }
 
+// Each log line is sent to systemd's journal with the syslog priority of its level: 3 for an error, 4 for a
+// warning and 6 for information. If the journal's socket is missing, the error tells the operator what to do.
 func TestTheJournalReceivesTheLevel(t *testing.T) {
 	socket := filepath.Join(t.TempDir(), "journal")
 	l, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: socket, Net: "unixgram"})

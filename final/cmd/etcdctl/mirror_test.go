@@ -122,15 +122,18 @@ func TestAMirrorWaitsForItsDestination(t *testing.T) {
 	arrives("2")
 	r, err := to.Get(ctx, "a")
 	require.NoError(t, err)
+	// The key was put five times: once before, three times during and once after the outage.
 	require.GreaterOrEqual(t, r.Kvs[0].Version, int64(5), "no change is missing")
 	cancel()
 	<-ended
 }
 
+// "check datascale" deletes the keys that it has written, and refuses to run if its prefix already has keys.
 func TestDatascale(t *testing.T) {
 	endpoint := v3rpctest.Start(t)
 	c := &ctl{}
 	root := c.rootCommand()
+	// Run a harmless command first, so that c has parsed the global flags.
 	root.SetArgs([]string{"--endpoints", endpoint, "version"})
 	require.NoError(t, root.Execute())
 	require.NoError(t, c.checkDatascale(datascale{200, 1024, 5}, "p/", true, true))
@@ -141,7 +144,8 @@ func TestDatascale(t *testing.T) {
 		`prefix "p/" has keys. Delete with etcdctl del --prefix p/ first`)
 }
 
-// The source's TLS flags must not be mistaken for flags of the destination.
+// The source's TLS flags must not be mistaken for flags of the destination. Nothing listens at the destination,
+// so the command should fail with a timeout, and not with a complaint about its flags.
 func TestAMirrorMayUseTLSForTheSourceOnly(t *testing.T) {
 	ca := testcert.NewCA(t, "source")
 	source := "http://" + v3rpctest.Start(t)

@@ -98,6 +98,7 @@ func TestTheAdviceAfterALostLogKeepsTheKeys(t *testing.T) {
 func TestAFailedRestoreLeavesTheDirectoryAsItWas(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, os.Mkdir(filepath.Join(dir, "lost+found"), 0o700))
+	// This restore fails because the revision would overflow.
 	prints(t, exitError, "snapshot", "restore", savedBy37(t), "--data-dir", dir,
 		"--mark-compacted", "--bump-revision", "9223372036854775807")
 	require.DirExists(t, filepath.Join(dir, "lost+found"))

@@ -54,6 +54,8 @@ func outputOf(t *testing.T, stream **os.File, do func()) string {
 	return string(b)
 }
 
+// The test runs commands and flags that were added after etcdctl 3.4. The three puts create revisions 2 to 4.
+// The last two commands fail because their flags exclude each other.
 func TestCommandsOfLaterVersions(t *testing.T) {
 	member := v3rpctest.Start(t)
 	for _, c := range []struct{ command, want string }{
@@ -110,6 +112,7 @@ func TestARestoreCanRaiseTheRevision(t *testing.T) {
 	prints(t, exitSuccess, append(at, "put", "a", "1")...)
 	prints(t, exitSuccess, append(at, "snapshot", "save", "s.db")...)
 	restore := []string{"snapshot", "restore", "s.db", "--data-dir", "d", "--bump-revision"}
+	// The first restore lacks --mark-compacted, and the second would overflow the revision.
 	prints(t, exitBadArgs, append(restore, "5")...)
 	prints(t, exitError, append(restore, "18446744073709551615", "--mark-compacted")...)
 	require.NoDirExists(t, "d", "a failed restore can be repeated")
@@ -130,7 +133,9 @@ func TestARestoreCanRaiseTheRevision(t *testing.T) {
 	require.Len(t, r.KVs, 1)
 }
 
-// etcd 3.4 does not know which member is corrupt, and raises the alarm for member 0.
+// etcd 3.4 does not know which member is corrupt, and raises the alarm for member 0. The diagnose command must
+// then suggest comparing hashes, not removing member 0. The last check is that alarmsOf finds alarms in the
+// status formats of both etcd 3.4 and 3.7.
 func TestAnAlarmWithoutAMemberIDIsReported(t *testing.T) {
 	member := v3rpctest.Start(t)
 	client := v3rpctest.Client(t, member)

@@ -183,6 +183,7 @@ func TestRestoredDirectoryServes(t *testing.T) {
 	defer cancel()
 	r, err := c.Get(ctx, "k", clientv3.WithPrefix())
 	require.NoError(t, err)
+	// savedSnapshot wrote ten keys and deleted one.
 	require.EqualValues(t, 9, r.Count)
 	members, err := c.MemberList(ctx)
 	require.NoError(t, err)

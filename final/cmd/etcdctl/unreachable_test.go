@@ -83,7 +83,8 @@ func TestCommandTimeoutLimitsTheFirstResponse(t *testing.T) {
 	require.Empty(t, left, "a snapshot that received no data must leave no file")
 }
 
-// A script may start a watch or a lock before the server is up.
+// Unless --command-timeout is given explicitly, a command that opens a stream waits for its first response
+// without a limit, because a script may start a watch or a lock before the server is up.
 func TestWithoutACommandTimeoutTheFirstResponseIsAwaited(t *testing.T) {
 	client, err := clientv3.New(clientv3.Config{Endpoints: []string{loopback.Free(t)}})
 	require.NoError(t, err)

@@ -31,6 +31,7 @@ func TestEndpointsAreAddedAndDeleted(t *testing.T) {
 		"other clients rely on this format")
 	require.Equal(t, `{"Op":0,"Addr":"10.0.0.2:8080","Metadata":null}`, string(r.Kvs[1].Value))
 
+	// List must skip a value that is not JSON, and a key of another service with a similar name.
 	_, err = client.Put(ctx, "orders/broken", "no JSON")
 	require.NoError(t, err)
 	_, err = client.Put(ctx, "orders2/1", `{"Addr":"another service"}`)

@@ -134,6 +134,8 @@ func (w delayedWatcher) Watch(ctx context.Context, key string, opts ...clientv3.
 	return w.Watcher.Watch(ctx, key, opts...)
 }
 
+// NewBuilder needs a client, and a target needs a service name. gRPC may report the missing name either when the
+// connection is created or at the first call.
 func TestTargetsWithoutAName(t *testing.T) {
 	_, err := NewBuilder(nil)
 	require.Error(t, err)

@@ -51,6 +51,8 @@ func readLog(t *testing.T, dir string) []raftpb.Entry {
 	return entries
 }
 
+// A backup replaces the two entries about the member with empty entries. It does the same to the v3 write,
+// because withV3 is not set. Only the third entry, which writes a v2 key, stays as it was.
 func TestABackupHasNoMembers(t *testing.T) {
 	dir, entries := memberDir(t)
 	b := backup{dataDir: dir, backupDir: filepath.Join(t.TempDir(), "copy")}

@@ -15,6 +15,8 @@ func TestFlagsMayFollowArguments(t *testing.T) {
 		{"ls -l k --after-index 5", "--after-index 5 ls -l k", "k", "ls -l"},
 		{"ls --after-index=5 k", "--after-index=5 ls k", "k", "ls"},
 		{"-r k -- ls -r", "-r k -- ls -r", "k", "ls -r"},
+		// A surprising case: "--" moves to the front and is dropped by the parser, so the last word becomes the
+		// key.
 		{"k -- ls -r", "-- k ls -r", "-r", "k ls"},
 		{"-r -- ls k", "-r -- ls k", "k", "ls"},
 		{"k", "k", "", ""},

@@ -42,7 +42,9 @@ func unhealthyCluster(t *testing.T, members ...string) *httptest.Server {
 	return server
 }
 
-// The first URL of a member that gives a valid response decides whether that member is healthy.
+// Each string is a member, and each word in it is one of its URLs. The URLs "well" and "old" report good health,
+// "ill" reports bad health, and "mad" sends an invalid response. The first valid response decides whether a
+// member is healthy, and the command succeeds only if all members are.
 func TestHealthCountsMembers(t *testing.T) {
 	for _, row := range []struct {
 		members []string
