@@ -84,6 +84,9 @@ func TestRequestsFromOtherSitesAreRejected(t *testing.T) {
 	}
 }
 
+// The flag -host lets a reader reach the pages under another name, for example through a port forwarder. Requests
+// that come through the forwarder must be accepted however it changes the headers, while requests from other sites
+// must still be rejected.
 func TestOneExtraHostCanBeAllowed(t *testing.T) {
 	options := Options{Cluster: http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})}
 	flags := flag.NewFlagSet("", flag.ContinueOnError)

@@ -87,6 +87,8 @@ func TestAnotherSiteCannotStartTheDownload(t *testing.T) {
 	assert.Equal(t, http.StatusForbidden, response.Code)
 }
 
+// Only the first two links lead to a line of etcd's source, so only they become notes. A note has the text of its
+// link and, if the link is in a numbered list, the number of that item as its step.
 func TestLinksBecomeNotes(t *testing.T) {
 	const file = "https://github.com/etcd-io/etcd/blob/v3.3.8/raft/log.go"
 	notes := linkNotes("1. It looks, and then\n   [reads `ents[0]`](" + file + "#L7).\n\n" +

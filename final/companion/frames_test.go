@@ -11,6 +11,8 @@ import (
 	"insideetcd/ch01-intro/support/walk"
 )
 
+// For each cue that shows a recorded scene with a planted bug, the frame must differ from the same frame without
+// the bug. Cues with a paragraph number are skipped, because they refer to Raft scripts, which have no frames.
 func TestAPlantedBugChangesThePicture(t *testing.T) {
 	c := &companion{Options: Options{Project: thisProject()}}
 	walks, err := walk.Read(c.Project, lang.English)

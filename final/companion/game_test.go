@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/assert"
 )
 
+// In each case, the field "after" marks a place in the page, and "want" must occur somewhere beyond that place.
 func TestPagesLeadToTheGame(t *testing.T) {
 	for _, c := range []struct{ page, after, want string }{
 		{"/en/playground", "<nav", `href="/en/game"`},

@@ -30,6 +30,8 @@ func fetch(t *testing.T, query string) (r playground.Run) {
 	return r
 }
 
+// A cue is a sentence of a walk that moves the picture to a certain moment. That moment must exist and, in a Raft
+// scene, must contain the node or entry that the cue highlights. The rendered page must have a link for every cue.
 func TestEveryCueIsPlayed(t *testing.T) {
 	c := &companion{Options: Options{Project: thisProject()}}
 	walks, err := walk.Read(c.Project, lang.English)
@@ -44,9 +46,13 @@ func TestEveryCueIsPlayed(t *testing.T) {
 			}
 			run, err := c.run(url.Values{"scene": {found.Scene}})
 			require.NoError(t, err, at)
+
+			// A mark can end with the name of a view, as in "S1 lease".
 			withoutView := strings.TrimRight(written.Mark, " abcdefghijklmnopqrstuvwxyz")
 			require.Contains(t, marks(run, found.Step), withoutView, at)
 		}
+
+		// The slice is empty for a walk without cues.
 		for _, l := range []lang.Language{lang.English, lang.Traditional}[:min(len(w.Cues), 2)] {
 			page := visit(thesePages(), "/"+l.String()+"/"+w.FileIn(l)).Body.String()
 			require.Equal(t, len(w.Cues), strings.Count(page, `<a class="cue"`),
@@ -67,6 +73,9 @@ func marks(run playground.Run, step int) []string {
 	return all
 }
 
+// Walk 2.2 has a cue for the key moment in Figure 8 of the Raft paper: the leader of term 3 knows that a majority
+// has entry 2, but must not commit it, because the entry is from term 1. The cue must point to that step of the
+// scene, and to the line of code that compares the terms.
 func TestFigure8HasItsDecisiveMoment(t *testing.T) {
 	page := visit(thesePages(), "/en/ch02-raft/book/en/2.2.md").Body.String()
 	cue := regexp.MustCompile(`data-scene="figure8" data-step="(\d+)" data-mark="2/t1" data-code="stop4" data-first="(\d+)"`).FindStringSubmatch(page)
@@ -87,6 +96,9 @@ func TestFigure8HasItsDecisiveMoment(t *testing.T) {
 		"S1 knows of a majority, and has not committed")
 }
 
+// A walk of chapter 2 can show the same scene twice: with a planted bug that removes a rule, and with the rule.
+// Only the run with the bug may end in a broken invariant. That run is a recording, so the reader cannot change it,
+// which is what Fixed means.
 func TestWithoutItsRuleEachWalkEndsInABrokenInvariant(t *testing.T) {
 	walks, err := walk.Read(thisProject(), lang.English)
 	require.NoError(t, err)

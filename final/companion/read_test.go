@@ -166,6 +166,8 @@ func TestGoBlocksHaveSyntaxColors(t *testing.T) {
 	assert.NotContains(t, markdown("```text\n"+source+"\n```"), "<b>")
 }
 
+// Each key is a fenced code block: its language, which may be empty, a newline, and its content. The value says
+// whether the block must be shown as a command.
 func TestCommandsAreToldApartFromOutput(t *testing.T) {
 	for block, want := range map[string]bool{
 		"\ngo test ./...": true, "try\ngo run ./labs": true, "sh\netcdctl get k": true,

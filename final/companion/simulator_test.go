@@ -36,6 +36,8 @@ func compile(pages http.Handler, bug, fetchSite string) *httptest.ResponseRecord
 	return response
 }
 
+// Only a POST from the companion's own pages may start a build, and only for a bug that a level uses. The first
+// build responds with its progress, as one fraction per line. A second request must reuse the result.
 func TestALevelIsCompiledOnceAndOnlyForOurOwnPages(t *testing.T) {
 	// The name of a new folder keeps the program out of the build cache.
 	top, pages := smallSimulator(t, fmt.Sprintf(`println("rule", %q)`, t.TempDir()))

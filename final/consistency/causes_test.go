@@ -8,6 +8,8 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 )
 
+// A signature is the string by which the checker recognizes a write in the first event that it causes. For a
+// transaction, it is the value of the put at the start of the success branch.
 func TestOnlyATransactionThatBeginsWithAPutHasASignature(t *testing.T) {
 	put := &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Value: []byte("v")}}}
 	get := &pb.RequestOp{Request: &pb.RequestOp_RequestRange{RequestRange: &pb.RangeRequest{}}}

@@ -31,6 +31,8 @@ func TestPromtoolAcceptsTheRules(t *testing.T) {
 	outputOf(t, "promtool", "test", "rules", "alerts_test.yml")
 }
 
+// The test runs a storm, which is a mix of client requests and random faults, so that the members report every kind
+// of activity. Each query of the dashboard must then return a number from a real Prometheus.
 func TestEveryQueryOfTheDashboardHasData(t *testing.T) {
 	var dashboard struct {
 		Panels []struct{ Targets []struct{ Expr string } }
@@ -101,6 +103,7 @@ func TestAlertsFire(t *testing.T) {
 		try("curl", m1.ClientURL+"/v3/maintenance/alarm", "-d", `{"action":"ACTIVATE","alarm":"CORRUPT"}`)
 	})
 
+	// Every metric that the rules mention must exist.
 	for _, metric := range findIn(t, "alerts.yml", `\b((?:inside)?etcd_\w+)`) {
 		p.await(metric)
 	}

@@ -17,6 +17,9 @@ import (
 	"insideetcd/ch01-intro/support/testenv"
 )
 
+// The image must be small, serve a put without any configuration, and run as the unprivileged user 65532. Its etcd
+// must report the commit that it was built from, and must exit on SIGTERM. Exit code 137 would mean that it had to
+// be killed.
 func TestTheImage(t *testing.T) {
 	p := newPodman(t)
 	size, err := strconv.Atoi(p.do("image", "inspect", "--format={{.Size}}", "insideetcd"))

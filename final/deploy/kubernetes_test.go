@@ -93,6 +93,7 @@ func (o *operator) differentData() {
 	o.replace("etcd-2")
 }
 
+// upgrade moves the pods to a newer image, renews their certificate, and shrinks the database.
 func (o *operator) upgrade() {
 	o.podman.do("tag", "insideetcd", "insideetcd:newer")
 	o.sh("sed -i 's/image: insideetcd/&:newer/' kubernetes.yml")
@@ -105,6 +106,8 @@ func (o *operator) upgrade() {
 	o.do("shrink") // there is nothing left to compact
 }
 
+// backUp creates 20 old backups, numbered 10 to 29, and then runs the backup job. The job keeps the newest 14,
+// which are its own and those numbered 17 to 29.
 func (o *operator) backUp() {
 	backups := o.claims["backups"]
 	require.NoError(o.t, os.Mkdir(backups, 0o755))
@@ -160,7 +163,8 @@ func (o *operator) restore() {
 	o.sh("ctl etcd-0 watch first --rev " + seen + " |& grep compacted")
 }
 
-// replace repeats its blocks, as the runbook says.
+// replace replaces a member. It retries each command block until the block succeeds, as the runbook tells the
+// operator to do.
 func (o *operator) replace(name string) {
 	o.pod = name
 	o.await(o.block("replace"))

@@ -118,6 +118,8 @@ func (r *runbook) reconfigure(script string) {
 	}
 }
 
+// deletedKeys deletes keys by prefix, and brings them back from an earlier revision. A key with a space and a value
+// with several lines must come back unchanged, and all three members must then have the same data.
 func (r *runbook) deletedKeys() {
 	before := r.sh(1, `printf 'two\nlines\n' | etcdctl --endpoints $ME put 'fir tree' -w fields | `+printRevision)
 	r.sh(1, "etcdctl --endpoints $ME del fir --prefix")
@@ -198,6 +200,8 @@ func (r *runbook) renew() {
 	require.NotEqual(r.t, before, r.sh(1, served))
 }
 
+// upgrade first offers a truncated binary, which must be refused while the member keeps serving. It then installs a
+// changed binary, and checks that each host runs it.
 func (r *runbook) upgrade() {
 	r.sh(1, "head -c 10 /usr/local/bin/etcd >etcd")
 	r.refused("upgrade", "./etcd", 1)
@@ -228,7 +232,8 @@ func (r *runbook) renewAll() {
 
 func (r *runbook) loseDisk(n int) { r.sh(n, "systemctl stop etcd && rm -r $DATA") }
 
-// replace repeats its blocks, as the runbook says.
+// replace replaces the member on host n. It retries each command block until the block succeeds, as the runbook
+// tells the operator to do.
 func (r *runbook) replace(n int) {
 	r.await(n, r.block("replace"))
 	r.await(n, r.block("promote"))

@@ -136,6 +136,9 @@ func forEachDrill(t *testing.T, programs map[string]string, test func(player)) {
 	}
 }
 
+// The test plays one drill as a reader would. It waits for the alert, runs the command that the drill suggests, and
+// tries the drill's stand-in for systemctl. It then applies the model solution, after which the postmortem must
+// report some downtime.
 func TestADrillFromTheAlertToThePostmortem(t *testing.T) {
 	p := play(t, "writes-fail", ourPrograms(t))
 	r := p.await(lang.Text{EN: "There is an alarm, reported by m1, m2 and m3.", ZH: "m1、m2和m3報告叢集有未解除的警報。"})

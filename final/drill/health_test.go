@@ -32,6 +32,8 @@ func healthyCluster() observation {
 	return o
 }
 
+// Each case spoils m3 in one way, and its key is a part of the sentence that must describe the problem. A healthy
+// database is at exactly 80% of its quota, so one more byte makes it nearly full.
 func TestEveryProblemOfAMemberKeepsTheIncidentOpen(t *testing.T) {
 	_, hasProblem := healthyCluster().problem()
 	require.False(t, hasProblem)

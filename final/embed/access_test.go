@@ -97,6 +97,8 @@ func TestOnlyRootChangesTheMembersThroughAnyAPI(t *testing.T) {
 	w.expect(200, root, "POST /v3/cluster/member/add", learner)
 }
 
+// Without authentication, anyone may change the log level. With v2 authentication, only the root user of v2 may do
+// so. Once v3 authentication is on as well, only the token of the v3 root user is accepted.
 func TestOnlyRootChangesTheLogLevel(t *testing.T) {
 	w := newWeb(t)
 	const request, body = "PUT /config/local/log", `{"Level":"ERROR"}`
@@ -112,6 +114,8 @@ func TestOnlyRootChangesTheLogLevel(t *testing.T) {
 	w.expect(204, root, request, body)
 }
 
+// A v2 watch must end, without delivering another event, once its user has lost the permission to read the key. A
+// watch that began before authentication was enabled is not affected.
 func TestAV2WatchEndsWithItsPermission(t *testing.T) {
 	w := newWeb(t)
 	before := w.send("", "GET /v2/keys/k?wait=true", "")

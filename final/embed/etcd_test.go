@@ -104,6 +104,7 @@ func putOp(key, value string) *pb.RequestOp {
 	return &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: put}}
 }
 
+// The test calls each method of the KV service on a new member, and checks the responses and their headers.
 func TestAClientWritesAndReads(t *testing.T) {
 	e := running(t, config(t.TempDir()))
 	c := dial(t, e)
@@ -153,6 +154,7 @@ func TestAClientWritesAndReads(t *testing.T) {
 	require.EqualValues(t, 5, compacted.Header.Revision)
 }
 
+// After one put, the test checks the responses of MemberList, Status, HashKV, Hash and gRPC's health check.
 func TestClusterAndMaintenance(t *testing.T) {
 	e := running(t, config(t.TempDir()))
 	c := dial(t, e)
@@ -178,6 +180,7 @@ func TestClusterAndMaintenance(t *testing.T) {
 	require.Empty(t, s.Errors)
 	require.EqualValues(t, 2, s.Header.Revision)
 
+	// A request without a revision hashes the current revision, which is 2.
 	one, err := c.HashKV(ctx, &pb.HashKVRequest{})
 	require.NoError(t, err)
 	two, err := c.HashKV(ctx, &pb.HashKVRequest{Revision: 2})
@@ -506,6 +509,8 @@ func TestAnUnusableDataDirectoryIsRefused(t *testing.T) {
 	require.Equal(t, "precious", string(content))
 }
 
+// A member must refuse a Unix socket on which another member is listening, but must replace a socket file that a
+// dead process has left behind.
 func TestSocketFiles(t *testing.T) {
 	cfg := config(t.TempDir())
 	socket := filepath.Join(t.TempDir(), "s")

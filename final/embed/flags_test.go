@@ -23,6 +23,7 @@ func TestUnsupportedFlagsMayHaveTheirDefaults(t *testing.T) {
 	}
 }
 
+// The settings in a file reach the configuration, and an unsupported setting is refused under the name of its flag.
 func TestConfigFromFile(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "etcd.yaml")
 	require.NoError(t, os.WriteFile(path, []byte("name: m1\ninitial-advertise-peer-urls: http://a:1,http://b:2\nlog-level: warn"), 0o600))

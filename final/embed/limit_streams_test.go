@@ -15,6 +15,8 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
+// The client opens 17,000 watch streams on one connection, and never closes them. With the default settings, the
+// limit on streams must not block its next put.
 func TestAClientThatLeaksStreamsCanStillWrite(t *testing.T) {
 	testenv.Long(t)
 	c := dial(t, running(t, config(t.TempDir())))

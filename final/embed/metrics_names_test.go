@@ -25,6 +25,9 @@ func TestMetricsMatchEtcd(t *testing.T) {
 		if strings.HasPrefix(line, "#") {
 			continue
 		}
+
+		// The columns are the name, the type, the labels and, if this server lacks the metric, the reason. The last
+		// two may be missing from a line.
 		columns := append(strings.Split(strings.TrimSuffix(line, "\n"), "\t"), "", "", "")
 		name, kind, want, absent := columns[0], columns[1], columns[2], columns[3]
 		got, isThere := labels[name]
@@ -33,6 +36,8 @@ func TestMetricsMatchEtcd(t *testing.T) {
 			continue
 		}
 		assert.Equal(t, sorted(want), sorted(got), "labels of %s", name)
+
+		// A metric with labels may have no samples yet, and its type is then unknown.
 		if want == "" || types[name] != "" {
 			assert.Equal(t, kind, types[name], "type of %s", name)
 		}

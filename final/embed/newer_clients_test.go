@@ -23,6 +23,7 @@ func TestAServerThatEmulates36ReportsItsQuotaAndTheHashedRevision(t *testing.T) 
 	require.NoError(t, err)
 	require.EqualValues(t, int64(quota.DefaultBytes), s.DbSizeQuota)
 
+	// Revision 0 stands for the current revision, which is 3.
 	for requested, hashed := range map[int64]int64{0: 3, 2: 2} {
 		h, err := c.HashKV(within(t), &pb.HashKVRequest{Revision: requested})
 		require.NoError(t, err)
@@ -30,6 +31,8 @@ func TestAServerThatEmulates36ReportsItsQuotaAndTheHashedRevision(t *testing.T) 
 	}
 }
 
+// Newer clients put "Bearer " before their token, and use the path /v3/maintenance/hashkv. They also ask whether
+// authentication is enabled, which must work with any token or with none.
 func TestTokensAndPathsOfNewerClients(t *testing.T) {
 	w := newWeb(t)
 	root, other := w.enableV3()

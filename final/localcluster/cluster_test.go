@@ -31,6 +31,8 @@ func TestPartitionsAreHealedIndependently(t *testing.T) {
 	require.False(t, c.flows("m2", "m3") || c.flows("m3", "m2"))
 }
 
+// A cut blocks one direction of a link, and a partition blocks all links of a member. If several of them block the
+// same link, data must flow again only after all of them have ended.
 func TestOverlappingCutsDoNotHealEachOther(t *testing.T) {
 	c := threeMembers()
 	healFirst := c.Cut("m1", "m2")

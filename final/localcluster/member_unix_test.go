@@ -27,6 +27,8 @@ func TestAStoppingMemberRestartsOnlyAfterItHasExited(t *testing.T) {
 	m.Kill()
 }
 
+// The process writes a line in two pieces, a Windows line ending, an empty line, and a last line without a newline.
+// The empty line is dropped, and the others must arrive whole.
 func TestOutputArrivesInWholeLines(t *testing.T) {
 	var lines []string
 	collect := func(_, line string) { lines = append(lines, line) }

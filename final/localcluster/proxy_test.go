@@ -112,6 +112,8 @@ func TestAConnectionWithoutASenderClosesAfterOneResponse(t *testing.T) {
 	require.Equal(t, "/raft/probing", passedOn.URL.Path)
 }
 
+// Lease requests between members name no sender. Unlike other requests without a sender, they must be forwarded
+// without asking the member to close the connection.
 func TestAConnectionForLeaseRequestsStaysOpen(t *testing.T) {
 	p, _ := behindProxy(t)
 	for _, path := range []string{"/leases", "/leases/internal"} {
@@ -157,6 +159,8 @@ func TestTheDelayDoesNotLimitThroughput(t *testing.T) {
 	})
 }
 
+// The sender is the hexadecimal member ID in the header X-Server-From. It is 0 if that header is missing or
+// invalid.
 func TestSenderOfARequest(t *testing.T) {
 	for head, want := range map[string]ids.ID{
 		"GET / HTTP/1.1\r\nX-Server-From: a1\r\n\r\n":           0xa1,

@@ -9,7 +9,9 @@ import (
 	"insideetcd/ch05-wal-snap/sim/simdisk"
 )
 
-// This test checks the guarantees that PROTOCOL.md gives for the disk, by simulating many power failures.
+// PROTOCOL.md guarantees that a sync persists the data of its file, and all earlier changes to file names. The
+// power fails after two of the three syncs have completed, so the rename and both writes must survive. The removal
+// is still waiting for the third sync, and must not have happened.
 func TestSyncPersistsItsFileAndAllEarlierNames(t *testing.T) {
 	for seed := range uint64(50) {
 		disk := simdisk.New(seed)

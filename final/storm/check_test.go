@@ -70,6 +70,9 @@ func (s *story) sendToWatch(r *pb.WatchResponse) {
 	s.watches[0].responses = append(s.watches[0].responses, r)
 }
 
+// Each case continues a history in which the key a was put twice, at revisions 2 and 3. If want is empty, the
+// checker must find nothing. Otherwise, want is a regular expression for the first violation, which must also be
+// able to draw itself.
 func TestTheCheckerReportsOnlyRealViolations(t *testing.T) {
 	for name, c := range map[string]struct {
 		play func(*story)

@@ -74,6 +74,8 @@ func TestASourceOpensNothingOutsideItsModules(t *testing.T) {
 	}
 }
 
+// Each line of the profile is a block of code, and its last number says how often the block ran. The result has the
+// line ranges of etcd that ran, with overlapping ranges merged. Generated code and other modules are left out.
 func TestParseProfile(t *testing.T) {
 	lines := ParseProfile(`mode: atomic
 github.com/coreos/etcd/raft/log.go:20.5,21.9 1 1
@@ -86,7 +88,9 @@ insideetcd/final/interop/etcd33/main.go:1.1,2.2 1 1
 	assert.Equal(t, Lines{"raft/log.go": {{10, 12}, {20, 23}}}, lines)
 }
 
-// Each saved event has to have run a line that is typical of it, and that an idle cluster does not run.
+// A saved recording lists the lines of etcd that ran during one event, such as a put. For each event, the table
+// names a line that must have run, and that an idle cluster must not run. The comments name the functions that
+// contain those lines.
 func TestTheSavedRecordingsShowTheirEvents(t *testing.T) {
 	typical := map[string]struct {
 		file string
@@ -112,6 +116,8 @@ func TestTheSavedRecordingsShowTheirEvents(t *testing.T) {
 		}
 		return found
 	}
+
+	// There are two recordings of each event in the table, and two of the idle cluster.
 	assert.Len(t, Saved(), 2*(len(typical)+1))
 	for event, place := range typical {
 		assert.True(t, ran(event, place.file, place.line), event)

@@ -56,6 +56,8 @@ func (b *liveTab) insist(line string) result {
 	}
 }
 
+// badInputIsRejected enters invalid commands. None may start a watch, inject markup or change the revision, and the
+// Chinese page must report the error in Chinese.
 func badInputIsRejected(t *testing.T, b *liveTab) {
 	before := b.insist("put kept 1")
 	assert.Contains(t, b.enter("watch k -- ls").Text, `"--" is not supported`)
@@ -69,6 +71,8 @@ func badInputIsRejected(t *testing.T, b *liveTab) {
 	assert.Equal(t, before.Revision, b.insist("get kept").Revision)
 }
 
+// keysCanBeWrittenReadAndDeleted checks the output of put, get and del, which prints how many keys it has deleted.
+// It then selects one member after another, and checks that the selected member serves the read.
 func keysCanBeWrittenReadAndDeleted(t *testing.T, b *liveTab) {
 	first := b.insist(`put k/a "one two"`)
 	assert.Equal(t, "OK\n", first.Text)
@@ -171,6 +175,8 @@ func aFollowerForwardsAPut(t *testing.T, b *liveTab) {
 	b.waitFor(`$$("[data-log]").every(log => log.textContent.includes("put hello"))`)
 }
 
+// aCutOffLeaderLosesAPut sends a put to a leader that is cut off. At first, only that leader has the entry in its
+// log. At the end of the experiment, the key does not exist and no log has the entry.
 func aCutOffLeaderLosesAPut(t *testing.T, b *liveTab) {
 	const holders = `$$("[data-log]").filter(log => log.textContent.includes("put doomed")).map(log => log.dataset.log).join()`
 	leader := b.startExperiment("isolate")
@@ -182,6 +188,9 @@ func aCutOffLeaderLosesAPut(t *testing.T, b *liveTab) {
 	b.waitFor(`%s === ""`, holders)
 }
 
+// aCutOffFollowerServesAStaleRead changes a key while a follower is cut off. A serializable read from that follower
+// returns the old value, and a linearizable read fails. After the follower has rejoined, a read returns the new
+// value.
 func aCutOffFollowerServesAStaleRead(t *testing.T, b *liveTab) {
 	follower := b.startExperiment("stale")
 	assert.Equal(t, "news\nold\n", b.advanceTo(3).Text)

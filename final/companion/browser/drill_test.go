@@ -12,6 +12,9 @@ import (
 	"insideetcd/final/drill/incident"
 )
 
+// The test publishes a series of reports about a drill. The page must show each new report without closing a hint
+// that the reader has opened. It must reveal the cause of the incident, which contains the word "erased", only in
+// the postmortem.
 func TestThePageFollowsADrillWithoutClosingTheHints(t *testing.T) {
 	var latest atomic.Pointer[incident.Report]
 	publish := func(sentence string, postmortem *incident.Postmortem) {

@@ -33,6 +33,9 @@ func (b *tab) waitForCode(file string) {
 		.map(a => a.textContent).join() === %q`, file)
 }
 
+// A stop of a walk can show its code in three versions: the book's etcd, which is the default, today's etcd, and
+// this project. The reader's choice also applies to the next stop that is opened. The test first checks that
+// clicking a numbered step points to its line in the book's etcd.
 func TestAStopHasThreeVersions(t *testing.T) {
 	b := newTab(t, pagesWithEtcd(t))
 	b.resize(1280, 720)
@@ -62,6 +65,8 @@ func TestAStopHasThreeVersions(t *testing.T) {
 	b.waitFor(`$$("#fields .remark").some(note => note.checkVisibility() && note.textContent.includes("MsgSnap"))`)
 }
 
+// The live page can record which lines of the book's etcd run. The test records one put, and follows the link from
+// the list of functions to the source, in which only the lines that ran must be marked.
 func TestARecordingOnTheBooksEtcd(t *testing.T) {
 	handler, _ := startCluster(t, "-use", "book")
 	b := newTab(t, handler)
@@ -82,6 +87,8 @@ func TestARecordingOnTheBooksEtcd(t *testing.T) {
 	assert.False(t, eval[bool](b, `!!$("#L63.ran")`), "the line that rejects a bad request")
 }
 
+// If etcd's source cannot be downloaded, a walk shows this project's code and explains the failure. Once the module
+// proxy works again, the retry button completes the download.
 func TestAWalkWorksWithoutTheDownload(t *testing.T) {
 	// The proxy fails at first. Once it is working, it serves the files in this machine's module cache.
 	pagesWithEtcd(t)

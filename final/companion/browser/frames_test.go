@@ -75,6 +75,8 @@ func (b *tab) showFrame(step int, width int64) {
 	})($(".transport input"), $(".stage"), $("[data-drawing]"))`, step, width)
 }
 
+// The picture has a handle that selects the revision of a compaction. Dragging it to revision 5 must remove a third
+// record. The key w then switches to the run with the planted bug, which marks a record as broken.
 func TestTheHandleDragsACompaction(t *testing.T) {
 	b := newTab(t, pages)
 	b.open("/en/ch06-storage/book/en/6.2.1d.md?scene=ch06-storage/mvcc&step=14")

@@ -36,6 +36,8 @@ func (b *tab) win(level game.Level) {
 	b.waitFor(`!$(".request.stale")`)
 }
 
+// Both levels must fit the window without scrolling. After they are won, the final screen must count two wins, and
+// lead to the drills and the labs.
 func TestWinningTheFirstAndTheLastLevel(t *testing.T) {
 	testenv.Long(t)
 	b := newGameTab(t)
@@ -81,6 +83,8 @@ func TestACaptionWaitsForItsEvent(t *testing.T) {
 	b.waitSentence("The client gets its answer")
 }
 
+// Before it wins, the test makes a move by tapping a node, undoes that move, and asks for a hint. Afterward, it
+// checks the link for sharing the solution, and the button for the next level.
 func TestWinningOnAPhone(t *testing.T) {
 	testenv.Long(t)
 	level := game.Levels[0]
@@ -119,6 +123,8 @@ func TestDeadEndsArePointedOut(t *testing.T) {
 	}
 }
 
+// A link with a valid solution opens the level as won. A damaged link shows a warning, and the game remains
+// playable.
 func TestLinksToSolutions(t *testing.T) {
 	testenv.Long(t)
 	b := newGameTab(t)

@@ -51,6 +51,8 @@ func openFrontDoor(t *testing.T, cluster http.Handler) *tab {
 	return b
 }
 
+// The front door is the home page. It offers a short tour on a map of etcd: put a key, kill the leader, and read
+// the key back. The subtests share one real cluster.
 func TestTheFrontDoorOfARunningCluster(t *testing.T) {
 	cluster, terminal := startCluster(t)
 
@@ -126,6 +128,8 @@ func TestTheFrontDoorOfARunningCluster(t *testing.T) {
 	})
 }
 
+// Real etcd does not report the path of a request. If it runs one member or all of them, the home page must say
+// that the put could not be traced, and the tour must still work.
 func TestTheFrontDoorWithRealEtcd(t *testing.T) {
 	etcd, err := exec.LookPath("etcd")
 	if err != nil {
@@ -196,6 +200,8 @@ func TestTheMapFitsEveryScreen(t *testing.T) {
 	}
 }
 
+// The home page has a button that returns to the stop that the reader saw last. Once the reader has reached the
+// last section of a walk, which is "think", the button leads to the next page instead.
 func TestTheFrontDoorOffersToContinue(t *testing.T) {
 	b := newTab(t, pages)
 	b.open(aWalk + "#stop2")

@@ -54,6 +54,8 @@ func (b *tab) overlaps(selector string) []string {
 		.map(b => b.text + " / " + a.text))`, selector))
 }
 
+// The page has one defect for each check that the other tests rely on: poor contrast in the dark scheme, a button
+// without a name, a picture that is too wide, overlapping labels, and errors in the console.
 func TestThePageChecksCanFail(t *testing.T) {
 	b := newTab(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		io.WriteString(w, `<!doctype html><html lang="en"><title>bad</title><main><h1>bad</h1><button></button>

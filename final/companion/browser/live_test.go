@@ -162,16 +162,22 @@ func TestTheLiveCluster(t *testing.T) {
 	}
 }
 
+// bootstrapEntriesAreTicks checks that the log entries that the cluster wrote while it started are drawn as narrow
+// marks instead of boxes. It must run before any scenario that writes a key.
 func bootstrapEntriesAreTicks(_ *testing.T, b *liveTab) {
 	b.waitFor(`$$("[data-log=m1] rect").length >= 8 && $$("[data-log] rect:not(.match)").every(box => box.getBBox().width < 10)`)
 }
 
+// heartbeatsTravel checks that heartbeats are animated, by waiting until it has seen them in more than ten
+// positions.
 func heartbeatsTravel(_ *testing.T, b *liveTab) {
 	command(b.tab, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{}) // allow motion
 	b.open("/en/live")
 	b.waitFor(`(window.seen ??= new Set()).add($(".ring .heart")?.getBoundingClientRect().x).size > 10`)
 }
 
+// eachHopLeadsToItsCode sends a put, freezes the page, and checks its accessibility and layout. It then presses j
+// to select a hop, which is one step on the put's path. The hop must link to its line of code and to a walk.
 func eachHopLeadsToItsCode(t *testing.T, b *liveTab) {
 	b.follow()
 	// The page stops updating while it believes that it is hidden.
@@ -191,6 +197,8 @@ func eachHopLeadsToItsCode(t *testing.T, b *liveTab) {
 	assert.Contains(t, b.text(":target"), "hop.")
 }
 
+// theURLRestoresTheView selects a key's revision, a hop (with j) and a member (with 2), and pauses the page (with
+// Space). Opening the resulting URL must show the same view. End then returns to the present.
 func theURLRestoresTheView(t *testing.T, b *liveTab) {
 	const seen = `$$("h1, .followed h2, figcaption, [data-log], [data-member=m2][aria-current]").map(e => e.textContent).join("|")`
 	b.follow()
@@ -219,6 +227,9 @@ func forgottenMomentsAreReported(t *testing.T, b *liveTab) {
 	b.discardErrors("/members/timeline")
 }
 
+// noSingleKeyHarmsAMember presses the shortcuts of the page, and keys that might be mistaken for shortcuts. None
+// may send a request that changes the cluster. Even Enter only moves the focus to the Kill button of the selected
+// member.
 func noSingleKeyHarmsAMember(t *testing.T, b *liveTab) {
 	b.press(kb.Enter + "ksrph" + kb.Delete + kb.ArrowLeft + kb.Home + kb.End + "2  9")
 	b.waitFor(`$("[data-member=m2][aria-current]") && $("[data-node=m2] .marked") && $(".keyspace h2").textContent.includes("m2") && !$(".faults button").disabled`)
@@ -256,6 +267,8 @@ func theServerGoesAndComesBack(_ *testing.T, b *liveTab) {
 	b.discardErrors("/members/moment")
 }
 
+// aPutSurvivesTheLeader sends a put and kills the leader. The page must explain why the entry has survived, and
+// keep showing the dead member's log. After that member is started again, every log must show the entry.
 func aPutSurvivesTheLeader(t *testing.T, b *liveTab) {
 	b.follow()
 	b.pressButton("[data-role=leader] button", `$("header p").textContent.startsWith("Entry")

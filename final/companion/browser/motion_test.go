@@ -98,6 +98,8 @@ func TestEveryDrawingMoves(t *testing.T) {
 	}
 }
 
+// A new tab asks for reduced motion, so nothing may move at first. The script watchMotion collects everything that
+// moves in the global object underWay.
 func TestReducedMotionShowsOnlyEndStates(t *testing.T) {
 	b := newTab(t, pages)
 	b.open(replication)

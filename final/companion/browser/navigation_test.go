@@ -18,6 +18,8 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
+// The test finishes walk 7.3.2 by opening its last section, and then goes to lab 7C. The table of contents must
+// mark the lab as the current page, and the walk as the only finished one.
 func TestTheContentsMarkTheCurrentAndTheFinishedPages(t *testing.T) {
 	for _, width := range []int64{1440, 390} {
 		b := newTab(t, pages)
@@ -51,6 +53,8 @@ func TestTheContentsAreAPageWithoutJavaScript(t *testing.T) {
 	assert.Contains(t, eval[string](b, `$('main [data-page="7.3.2"]').href`), aWalk)
 }
 
+// The key c opens the contents, and / opens the search. Neither may be fetched before its key is pressed. The
+// server holds back the file that each one needs, so that the test can see the loading message.
 func TestTheContentsAndTheSearchLoadOnDemand(t *testing.T) {
 	for key, file := range map[string]string{"c": "/contents", "/": "/minisearch.js"} {
 		released := make(chan struct{})

@@ -23,6 +23,8 @@ func (b *tab) setSpeed(speed string) {
 	eval[any](b, `($("[name=speed]").value = "`+speed+`") && $("[name=speed]").dispatchEvent(new Event("change"))`)
 }
 
+// The test writes a value, crashes the leader and restarts it, all while the simulation is playing. The nodes and
+// the buttons must stay in place, and the restarted node must have the value.
 func TestThePlaygroundKeepsRunningDuringActions(t *testing.T) {
 	const layout = `JSON.stringify($$("[data-node] > .anchor, .actions button").map(e => e.getBoundingClientRect()))`
 	b := newTab(t, pages)
@@ -79,6 +81,8 @@ func TestPartitioningByDraggingAndByKeyboard(t *testing.T) {
 	b.waitFor(`$(".stage .wall")`)
 }
 
+// The URL opens a run that is just short of the limit of 6,000 steps. Playing must stop at the last step with a
+// message, and the reader must still be able to return to the start.
 func TestALongRunContinuesToItsLimit(t *testing.T) {
 	b := newTab(t, pages)
 	b.open("/en/playground?until=5990&step=239")
@@ -89,6 +93,8 @@ func TestALongRunContinuesToItsLimit(t *testing.T) {
 	b.waitStep(0)
 }
 
+// At first, the playground shows no technical terms outside its list of scenes. It plays without animations,
+// because a new tab asks for reduced motion. The rules of Raft appear once the reader asks for the internals.
 func TestThePlaygroundStartsPlainAndRespectsReducedMotion(t *testing.T) {
 	b := newTab(t, pages)
 	b.open("/en/playground")

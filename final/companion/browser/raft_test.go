@@ -75,6 +75,9 @@ func TestEachScenePlaysToItsEndAndBack(t *testing.T) {
 	}
 }
 
+// Figure 8 of the Raft paper shows why a leader must not commit an entry of an older term by counting its copies.
+// The key w switches to a run without that rule, which loses the committed x=1. Back in the run with the rule, x=1
+// is overwritten too, but it was never committed, so the invariants hold.
 func TestFigure8WithAndWithoutItsRule(t *testing.T) {
 	b := newTab(t, pages)
 	b.open(replication + "?scene=figure8&step=92")
@@ -97,6 +100,8 @@ func TestFigure8WithAndWithoutItsRule(t *testing.T) {
 	b.waitFor(`!$$("[data-log]").some(log => log.textContent.includes("x=1")) && $(".holds").textContent === "invariants hold"`)
 }
 
+// A recording of a failed run must open at the step that its Start field names. Markup in the texts of the
+// recording must be shown as plain text.
 func TestAFailureOpensAtItsStep(t *testing.T) {
 	file, err := project.Open(walk.RecordingFile("ch02-raft", "ch02-majority-of-even-sizes"))
 	require.NoError(t, err)
@@ -164,6 +169,8 @@ func (b *tab) onStage(selector string) []string {
 	return eval[[]string](b, fmt.Sprintf(`$$(".stage %s").map(e => e.textContent.trim())`, selector))
 }
 
+// Each part of the test opens a walk at one of its sentences, and checks that the picture shows what the sentence
+// describes.
 func TestTheRaftPictureShowsWhatIsTaught(t *testing.T) {
 	b := newTab(t, pages)
 	b.resize(1280, 720)
@@ -191,6 +198,9 @@ func TestTheRaftPictureShowsWhatIsTaught(t *testing.T) {
 	assert.Equal(t, []string{"old"}, b.onStage(".load.wrong"))
 }
 
+// A cue is a sentence of a walk that moves the picture to a certain moment. It can also ask for a special view,
+// such as a count of votes, the leases, or a comparison of clusters. The test opens several such cues, and checks
+// what each view adds to the picture.
 func TestACueChoosesAViewOfRaft(t *testing.T) {
 	b := newTab(t, pages)
 	b.resize(1280, 720)
@@ -228,6 +238,8 @@ func TestPreVotesAreCountedWithBothEngines(t *testing.T) {
 	}
 }
 
+// A partition is normally drawn as a wall between two groups of nodes. No wall can show a single cut link, or two
+// groups whose nodes alternate, so each cut link gets a cross instead.
 func TestACutThatNoWallCanShowIsDrawnOnItsLinks(t *testing.T) {
 	b := newTab(t, pages)
 	for act, crosses := range map[string]int{"cut 1 2": 1, "partition 1 3 | 2 4": 4} {
@@ -252,6 +264,8 @@ func TestAPhoneKeepsThePartOfRaftThatTheSentenceIsAbout(t *testing.T) {
 	assert.Equal(t, []string{"x=5"}, b.onStage("[data-state]"))
 }
 
+// Moving through the text, with the key j or by scrolling, moves the picture and the highlighted code along. The
+// numbers are steps of the scenes that walk 2.2 shows.
 func TestReadingMovesPictureAndCode(t *testing.T) {
 	b := newTab(t, pages)
 	b.open(replication)
@@ -347,6 +361,8 @@ func TestTheRaftPagesAreAccessible(t *testing.T) {
 	assert.Empty(t, b.findings(), "the menu")
 }
 
+// The playground must report first an unknown scene, and then a server that does not respond. Once the server is
+// back, the playground must recover by itself.
 func TestThePlaygroundSaysWhatIsWrong(t *testing.T) {
 	var gone atomic.Bool
 	b := newTab(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -24,6 +24,9 @@ func newGameTab(t *testing.T) *tab {
 	return newTab(t, pages)
 }
 
+// One page loads two builds of the simulator at the same time: a correct one, and one that grants votes without
+// comparing logs. They must not affect each other, so their results differ only in a scene that needs the
+// comparison.
 func TestBuildsWithAndWithoutABugShareAPage(t *testing.T) {
 	// The query gives the test its own copy of the module, without the builds that the page loads.
 	const script = `(async () => {

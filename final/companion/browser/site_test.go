@@ -102,6 +102,8 @@ func sizeOf(t *testing.T, files fs.FS) (size int64) {
 	return size
 }
 
+// theEntryPageFollowsTheBrowser checks that the site's root redirects to the first of the browser's languages that
+// the site has. If the site has none of them, the reader stays on the entry page.
 func theEntryPageFollowsTheBrowser(t *testing.T) {
 	b := newTab(t, pages)
 	for languages, page := range map[string]string{
@@ -143,6 +145,9 @@ func newSlowTab(t *testing.T) (b *tab, release func()) {
 	return b, func() { close(released) }
 }
 
+// onePageShowsAllCode tests code.html, which loads the source file that its query names. When the file arrives
+// late, the page must scroll to the requested line without taking the focus from the search. A file that is
+// missing, or whose path leaves the folder, must cause an error message.
 func onePageShowsAllCode(t *testing.T) {
 	b, release := newSlowTab(t)
 	b.open(below + "zh-CN/code.html?file=ch05-wal-snap/wal/tear.go#L60")
@@ -175,6 +180,8 @@ func slowFilesAreAnnounced(t *testing.T) {
 	}
 }
 
+// littleIsFetched checks that the home page downloads less than 200 kB, that a walk downloads no WebAssembly, and
+// that the simulator of the playground stays below largestDownload.
 func littleIsFetched(t *testing.T) {
 	const fetched = `performance.getEntries().filter(e => e.name.includes(%q)).reduce((sum, e) => sum + (e.decodedBodySize ?? 0), 0)`
 	b := newTab(t, pages)

@@ -67,6 +67,9 @@ func randomGame(level Level, seed uint64) (g *game, moves []move) {
 	return g, moves
 }
 
+// Each level is won by exploiting a Raft that lacks one rule. This build has the rule, so the level's solution must
+// lose no write and break no invariant. The test also checks that the level's moves have labels and that its lesson
+// exists.
 func TestTheRuleStopsTheSolution(t *testing.T) {
 	eachLevel(t, func(t *testing.T, level Level) {
 		r := play(t, level, level.Solution)

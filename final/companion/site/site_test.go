@@ -77,6 +77,8 @@ func TestSavingStopsAtTheFirstPageThatFails(t *testing.T) {
 	assert.NoFileExists(t, filepath.Join(s.dir, "index.html"), "an entry page makes the site look complete")
 }
 
+// The site may contain only regular files that git tracks and that still exist. The test leaves notes.md untracked,
+// makes link.md a symbolic link to it, and deletes deleted.md, so only the file with the Chinese name remains.
 func TestOnlyTrackedFilesArePublished(t *testing.T) {
 	if _, err := exec.LookPath("git"); err != nil {
 		t.Skip(err)
@@ -149,6 +151,8 @@ func TestLinksLeadFromFileToFile(t *testing.T) {
 	}
 }
 
+// With ShowEtcd, the site includes the file of etcd that a page links to, along with etcd's LICENSE and NOTICE.
+// Without it, the site includes none of them. A file that no page links to is never included.
 func TestCitedFilesOfEtcdComeWithTheirLicense(t *testing.T) {
 	testenv.Long(t)
 	_, err := upstream.Download(func(float64) {})

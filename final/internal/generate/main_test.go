@@ -100,6 +100,8 @@ func TestALessonGetsItsCodeItsFiguresAndAListOfWalks(t *testing.T) {
 	}
 }
 
+// A guide gets the opening questions of the walks, and links to its translations. The last line checks a separate
+// step, which fills in the Simplified Chinese column of the glossary.
 func TestAGuideListsTheQuestions(t *testing.T) {
 	top := repository()
 	files := generateTwice(t, guides, top)
@@ -108,6 +110,8 @@ func TestAGuideListsTheQuestions(t *testing.T) {
 	require.Equal(t, "| cluster | 叢集 | 集群 | members |", simplifiedColumn("| cluster | 叢集 | ? | members |"))
 }
 
+// Each case replaces old with new in one file, so that a walk no longer matches the code or the table of names in
+// walk.BridgeFile. The error must name the line of the walk.
 func TestAnOutdatedStopIsReported(t *testing.T) {
 	for _, c := range []struct{ file, old, new, want string }{
 		{"ch02/log/log.go", "Append()", "Grow()", "en/2.2.md:19: log/log.go declares no Log.Append"},
@@ -138,6 +142,7 @@ func TestDerivedTextIsCurrent(t *testing.T) {
 			assert.NoError(t, err, "an excerpt in %s is not valid Go:\n%s", name, m[1])
 		}
 		if got, _ := fs.ReadFile(top, name); !bytes.Equal(got, want) {
+			// Drop lines from the end of got until the rest matches, to find the first line that differs.
 			for !bytes.HasPrefix(want, got) {
 				got = got[:bytes.LastIndexByte(got[:len(got)-1], '\n')+1]
 			}

@@ -10,6 +10,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// The test records the checksums of an English document and its translation, and each case then edits them. An
+// error is expected if an English section has changed while its translation has not, unless the section is marked
+// as awaiting translation. An empty want means that no error is expected.
 func TestAnEnglishSectionThatChangesAloneIsReported(t *testing.T) {
 	const (
 		english = "# Log\n\nIt grows.\n\n## Cut\n<!-- code: cut -->\n\nIt shrinks.\n\n<!-- cue: Gone. | log | cut -->\n"

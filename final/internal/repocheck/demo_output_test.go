@@ -93,6 +93,8 @@ func shows(want, line string) bool {
 	return regexp.MustCompile("^" + pattern + "$").MatchString(strings.TrimRight(line, " "))
 }
 
+// Each sample is an excerpt that a page might show of the output. The last column says whether missing must reject
+// that sample.
 func TestTheSampleOutputCheckCanFail(t *testing.T) {
 	const output = "one\n\ntwo  \nthree: 3\nfour\ntwo\nfive"
 	for _, c := range []struct {

@@ -33,6 +33,8 @@ func etcdSource(t *testing.T) upstream.Source {
 	return source
 }
 
+// The bridge is the table that maps etcd's names to this project's. Each line number in it must be where etcd
+// declares that name. If it explains the fields of a struct, it must list exactly the fields that the struct has.
 func TestTheBridgeMatchesEtcdsSource(t *testing.T) {
 	source := etcdSource(t)
 	bridge, err := walk.ReadBridge(os.DirFS("."))
@@ -120,6 +122,8 @@ func TestNothingIsCopiedFromEtcd(t *testing.T) {
 	}
 }
 
+// A copy must be found even if its case, punctuation or comments have changed, or if it is in a Markdown code
+// block. A passage that is one word too short, a string literal and generated code must not be reported.
 func TestTheCopyCheckCanFail(t *testing.T) {
 	const sentence = "one two three four five six seven eight nine ten eleven twelve"
 	code := "package p\nfunc f() {\n" + strings.Repeat("defer a(b)\n", 13)

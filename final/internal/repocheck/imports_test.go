@@ -120,6 +120,8 @@ func partsOfTheServer(packages []string) (parts []string) {
 	return parts
 }
 
+// TestClientsLinkNoServer relies on partsOfTheServer, which must select the packages of chapters 2 to 7 and v3rpc
+// itself, but not the packages below v3rpc.
 func TestPartsOfTheServer(t *testing.T) {
 	packages := []string{
 		"fmt", "insideetcd/ch01-intro/ids", "insideetcd/ch07-server/apply", "insideetcd/ch08-client/v3rpc",

@@ -48,8 +48,8 @@ func TestRegressionsAreListed(t *testing.T) {
 	require.NoError(t, err)
 }
 
-// The table of etcd's releases names rows of DIFFERS.md in its last column. TestDocumentsNameWhatExists
-// checks its tests.
+// REGRESSIONS.md has a table of etcd's releases, whose last column refers to rows of DIFFERS.md. Each of those rows
+// must exist. The test names in that table are checked by TestDocumentsNameWhatExists.
 func TestReleasesNameDifferencesThatExist(t *testing.T) {
 	differences := readFile(t, "final/e2e/DIFFERS.md")
 	releases := 0

@@ -60,6 +60,8 @@ func TestWalksNameWhatExists(t *testing.T) {
 	}
 }
 
+// The walks must cover all 65 sections of the book, and BOOK.md must link to each walk, except those that explain a
+// design decision. In addition, every translated file must still have an English original.
 func TestEverySectionHasAWalk(t *testing.T) {
 	sections := map[string]bool{}
 	for _, w := range walksIn(t, lang.English) {
@@ -76,6 +78,8 @@ func TestEverySectionHasAWalk(t *testing.T) {
 	}
 }
 
+// Some walks have sections that show a bug in etcd. The last section of QUESTIONS must link to each walk once for
+// every such bug.
 func TestEveryBugOfEtcdIsListed(t *testing.T) {
 	for _, l := range []lang.Language{lang.English, lang.Traditional} {
 		sections := walk.Chunks(readFile(t, l.Document("ch01-intro/QUESTIONS")))
@@ -177,7 +181,8 @@ func isShown(top fs.FS, id string) bool {
 	})
 }
 
-// Each rule for walks is violated once.
+// Each case replaces old with new in a correct walk, and want is a part of the one problem that must be reported.
+// The first three cases leave the walk correct, so their want is empty.
 func TestTheWalkCheckCanFail(t *testing.T) {
 	top := fstest.MapFS{
 		"ch02-x/main.go":            {Data: []byte("package main // Cut\n")},

@@ -11,6 +11,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// The watchdog has a limit of 10 seconds, and want is the elapsed time after which it must expire. Sleeping and
+// computing count in full, but time spent waiting for a CPU does not. A process that is awake without using any CPU
+// time is still charged a hundredth of the elapsed time.
 func TestWaitingForACPUDoesNotCount(t *testing.T) {
 	for name, c := range map[string]struct {
 		each sample // what the process does in each interval
@@ -31,6 +34,8 @@ func TestWaitingForACPUDoesNotCount(t *testing.T) {
 			expired := make(chan time.Duration)
 			stop := start(takeSample, 10*time.Second, func() { expired <- time.Since(began) })
 			defer stop()
+
+			// The watchdog does not measure its first interval.
 			require.Equal(t, c.want+interval, <-expired, name)
 		})
 	}
@@ -45,6 +50,8 @@ func TestAStoppedWatchdogDoesNotExpire(t *testing.T) {
 	})
 }
 
+// The test measures its own parent process. That sample must include the test's CPU time, and must count as awake
+// because the test is running.
 func TestASampleIncludesTheChildren(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("only Linux has /proc")
