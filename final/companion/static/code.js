@@ -109,12 +109,13 @@ function scrollToHighlight() {
   box.scrollTop = Math.min(firstAtTop, Math.max(functionAtTop, lastNearBottom));
 }
 
-// reads reports whether a line of code reads an expression. An assignment to it does not count,
-// because the recorded value is the one from before the assignment.
+// reads reports whether a line of code reads an expression. A line that assigns to the expression
+// does not count, because the recorded value is the one from before the assignment.
 const reads = (text, expression) => text.includes(expression) && !text.includes(expression + " = ");
 
-// annotate writes the value of each expression next to the first line that reads it, and next to
-// every highlighted line that does.
+// annotate shows the values that were recorded when a rule fired. It writes the value of each
+// expression next to the first line that reads the expression, and next to every highlighted line
+// that reads it.
 function annotate({ node, values = {} }, say) {
   const annotated = new Set();
   for (const line of $$(".lines > div", code)) {

@@ -276,8 +276,8 @@ export function Handle({ x, y, bottom, label, stops, width, step, go }) {
   `;
 }
 
-// Steps draws a line with a tick for each frame, and a handle labeled with the current frame's
-// state.step.
+// Steps draws a slider with a tick for each frame. The handle's label is the field "step" of the
+// current frame's state, whereas the prop "step" is the position of that frame.
 export function Steps({ states, step, left, width, say, go }) {
   const y = 15;
   const margin = 56;

@@ -13,7 +13,9 @@ function hasRun(recording, line) {
   return ranges.some(([first, last]) => first <= n && n <= last);
 }
 
-// mark shows a recording on some lines, or removes the marks if it is undefined.
+// mark highlights the lines that ran during a recording, or removes the highlights if the recording
+// is undefined. The list idle holds the recordings of an idle cluster. A line that also ran in one
+// of those gets the class "idle".
 function mark(lines, recording, idle) {
   for (const line of lines) {
     const isLit = Boolean(recording) && hasRun(recording, line);
@@ -22,8 +24,10 @@ function mark(lines, recording, idle) {
   }
 }
 
-// mostTelling returns the recording that a stop shows at first, if any fits its text. That is the
-// reader's own, or else the simplest event that runs most of the lines with notes.
+// mostTelling chooses the recording that a stop shows at first. It prefers a recording that the
+// reader has made. Otherwise it takes the first one that runs at least 70% of the lines that have a
+// note, preferably one that also runs a line that an idle cluster does not. It returns undefined if
+// no recording qualifies.
 function mostTelling(recordings, lines, idle) {
   const noted = lines.filter(line => line.nextElementSibling?.matches(".remark"));
   const countNoted = recording => noted.filter(line => hasRun(recording, line)).length;
@@ -36,7 +40,9 @@ function mostTelling(recordings, lines, idle) {
   return fitting.find(recording => busyLines.some(line => hasRun(recording, line))) ?? fitting[0];
 }
 
-// setUpControl offers the recordings that run any of the code next to a control.
+// setUpControl fills a control's menu with the recordings that run at least one line of the code
+// next to it, and makes the menu highlight those lines. If there are none, the control stays
+// hidden.
 function setUpControl(control, recordings) {
   const listing = control.closest("[data-version], main");
   const lines = $$(".lines > div", listing);

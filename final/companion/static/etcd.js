@@ -57,7 +57,8 @@ for (const button of $$(".versions .choice button")) {
 
 // ---------- Following the text ----------
 
-// lineOf returns the line of its own section's code to which a link leads, if there is one.
+// lineOf returns the line of etcd's code that a link leads to, provided that the link's section
+// shows that line. Otherwise it returns null.
 function lineOf(link) {
   const [, tag, path, n] = /etcd\/(v[\d.]+)\/(.*)#L(\d+)$/.exec(link.href) ?? [];
   const selector = `[data-tag="${tag}"][data-path="${path}"] [data-n="${n}"]`;
@@ -101,8 +102,9 @@ for (const [link, line] of lines) {
   };
 }
 
-// followReader points to the last link in a section that has passed the reading line, or else to
-// the section's first. read.js calls it as the reader scrolls.
+// followReader highlights the link that the reader has reached in a section, and its line of code.
+// That is the last link above the y coordinate readingLine, or else the section's first link.
+// read.js calls followReader as the reader scrolls.
 export function followReader(section, readingLine) {
   const links = [...lines.keys()].filter(link => section.contains(link));
   point(links.findLast(link => link.getBoundingClientRect().top <= readingLine) ?? links[0]);

@@ -19,7 +19,8 @@ import { loadSimulator } from "./simulator.js";
 
 const state = {};
 
-// epoch counts the player's actions. Whatever is loading or moving gives up when it changes.
+// epoch counts the player's actions. A download or an animation that is in progress gives up when
+// epoch changes, because a newer action has replaced it.
 let epoch = 0;
 
 // interrupt abandons what is under way. It returns a function that reports whether the caller's own
@@ -79,8 +80,8 @@ function sentenceAfter(run, count) {
 
 // ---------- Showing a run ----------
 
-// advance animates the steps up to the given one. The more there are, the faster they go. It calls
-// onArrival whenever the board has stopped at a step.
+// advance animates the steps up to end, and speeds up if there are many of them. It skips over
+// steps that have nothing to animate, and calls onArrival after each step that it shows.
 async function advance(end, isWanted, onArrival) {
   const speed = Math.max(1.5, (end - state.step) / 2);
   while (isWanted() && state.step < end) {
@@ -92,8 +93,8 @@ async function advance(end, isWanted, onArrival) {
   }
 }
 
-// showMove animates the current move, but not beyond the step limit. The sentence reports each
-// event only once it has happened on the board.
+// showMove animates the current move, but stops at the step whose number is limit. The sentence
+// above the board reports each event only once the board has shown it.
 async function showMove(limit, isWanted) {
   const { run, count } = state;
   const end = Math.min(limit, endOf(run, count));
@@ -109,7 +110,8 @@ async function showMove(limit, isWanted) {
 // pause gives the player time to read a sentence.
 const pause = () => new Promise(resolve => setTimeout(resolve, prefersStill() ? 0 : 700));
 
-// showMoves plays the moves from the current one onward, but not beyond the step limit.
+// showMoves plays the moves from the current one onward, but stops at the step whose number is
+// limit.
 async function showMoves(limit, isWanted) {
   const { run } = state;
   for (let count = Math.max(1, state.count); isWanted() && count <= run.turns.length; count++) {
@@ -162,7 +164,8 @@ function followLink(link) {
   else if (link.get("moves")) play(moves);
 }
 
-// attempt returns the run without the rule. If there is none, it tells the player why.
+// attempt plays moves on the level's simulator, in which one of Raft's rules has been removed, and
+// returns the run. If the moves cannot be played, it tells the player why and returns undefined.
 function attempt(moves) {
   try {
     return runOf(state.simulator, moves);
@@ -232,7 +235,8 @@ function firstDifference(run, other) {
   return run.steps.findIndex((_, step) => differs(step - run.start));
 }
 
-// restore replays the moves on the unmodified code, until the rule takes effect.
+// restore replays the player's moves on the correct code, which has the rule that the level
+// removed. It pauses at the first step at which that rule makes a difference.
 async function restore() {
   const isWanted = interrupt();
   const simulator = await load("", isWanted);
@@ -264,7 +268,8 @@ async function finish() {
   );
 }
 
-// share also displays the text, because the browser may deny access to the clipboard.
+// share copies a text with a link to the player's solution to the clipboard. It also displays the
+// text, because the browser may deny access to the clipboard.
 function share() {
   const boast = say("boast", state.moves.length, new URL(solutionLink(), location.href));
   const report = isCopied => () => update({ isCopied });

@@ -6,7 +6,7 @@ import { nameOf } from "./raftrun.js";
 
 const given = JSON.parse($("main").dataset.given);
 
-// See Level in package game.
+// levels lists the levels of the game. See the type Level in package game for their fields.
 export const { levels } = given;
 
 export function say(key, ...values) {
@@ -76,8 +76,8 @@ function newsAt(run, step) {
   ].filter(Boolean);
 }
 
-// summaryOf describes the last few things that happened between two steps. If there is no news, it
-// uses the recording's own sentences.
+// summaryOf describes the last few things that happened between two steps. If newsAt finds nothing
+// to report, summaryOf falls back on the sentences that were recorded with the steps.
 export function summaryOf(run, from, to) {
   const news = range(from + 1, to - from).flatMap(step => newsAt(run, step));
   const notable = run.steps.slice(from + 1, to + 1).filter(step => !step.routine);

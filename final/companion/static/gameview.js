@@ -11,14 +11,17 @@ import { language, linkTo, top } from "./server.js";
 
 const solutionOf = level => level.Solution.split("-");
 
-// harmCue makes the picture mark the acknowledged write, and the node that answered without it.
+// harmCue returns a cue that makes the picture point out the lost write. The cue marks the log
+// entry of that write, and puts a note next to the node that answered the read without having the
+// entry.
 function harmCue({ logs, lost, read }) {
   const entry = logs.flat().find(({ text }) => text === `x=${lost.new}`);
   const notes = `${nameOf(read.node)}: ${say("lacks", lost.new)}`;
   return { dataset: { mark: `${entry.index}/t${entry.term}`, notes } };
 }
 
-// restoreFocus moves the focus to the obvious next button, if the one that had it has gone.
+// restoreFocus moves the focus to the primary button or to a legal move, if the button that had the
+// focus has been removed or disabled.
 function restoreFocus() {
   const isLost = document.activeElement.matches("body, :disabled");
   if (!isLost || !navigator.userActivation?.hasBeenActive) return;
@@ -86,7 +89,9 @@ function Brief({ level, isRestored, bestOf, on }) {
 const writesLeft = (level, moves) =>
   level.Writes - moves.filter(move => verbOf(move) === "write").length;
 
-// adviceOn returns the key of the sentence above the moves. It points out the obvious dead ends.
+// adviceOn returns the key, for say, of the advice above the buttons for the moves. The advice
+// warns the player of obvious dead ends, for example that every node has already saved the last
+// write.
 function adviceOn({ run, level, moves, isMoving }) {
   if (isMoving) return "help";
   if (!run.legal) return "noMoves";
@@ -109,7 +114,8 @@ function stalledAfter(moves) {
   return [...new Set(moves.flatMap(nodesOf))].filter(isStillStalled);
 }
 
-// signs holds what stands between the nodes on a button, for each verb that has two of them.
+// signs maps each verb that takes two nodes to the symbol between their names on a button, as in
+// "S1→S2".
 const signs = { talk: "↔", vote: "↔", split: "+", deliver: "→", drop: "→", beat: "→", tear: "→" };
 
 // movesWith returns all the moves that a verb can make in a cluster, whether they are legal or not.

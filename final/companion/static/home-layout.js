@@ -22,7 +22,8 @@ import { point, range } from "./draw.js";
  * @typedef {ReturnType<typeof box>} Box
  */
 
-// box returns a rectangle, given the middle of its left edge. Its x and y are its center.
+// box returns a rectangle, given its left edge and the y coordinate of its center. In the result,
+// both x and y refer to the center.
 function box(left, y, width, height) {
   const edges = { left, right: left + width, top: y - height / 2, bottom: y + height / 2 };
   return { ...edges, x: left + width / 2, y, width, height };

@@ -6,8 +6,9 @@ import { Cross, classes, fit, hue, range, widthOf } from "./draw.js";
 import { entryWidth } from "./home-layout.js";
 import { thing } from "./motion.js";
 
-// stations lists the stations in the order in which a write reaches them. The step names the hop of
-// the trace at which that happens, and the wire is the look of the wire that leads there.
+// stations lists the stations in the order in which a write reaches them. A write reaches a station
+// at the hop of its trace that "step" names. The field "wire" is the CSS class of the arrow that
+// leads to the station.
 export const stations = {
   client: { lesson: 8, step: "sent" },
   server: { lesson: 7, step: "proposed", wire: "asked" },
@@ -20,7 +21,8 @@ export const stations = {
 };
 const order = Object.keys(stations);
 
-// progressOf reads from the trace what has happened by the time that the write reaches its station.
+// progressOf reads the write's trace to find out what has happened by the time the write reaches
+// the given station. It returns that time as ms, and predicates about the stations and the members.
 function progressOf({ write, station }) {
   const hops = write?.hops ?? [];
   const find = (step, member) => hops.find(hop => hop.step === step && hop.member === member);
@@ -52,8 +54,9 @@ function progressOf({ write, station }) {
   };
 }
 
-// seatsOf returns the member that the map looks into, and the others. After an election, the new
-// leader trades places with the member that received the write, and the rest stay where they are.
+// seatsOf returns the member whose inner stations the map shows, which is normally the leader, and
+// the other members in the order in which they are drawn. After an election, the new leader trades
+// places with the member that received the write, and the rest stay where they are.
 function seatsOf({ status, write }) {
   const named = name => status.members.find(member => member.name === name);
   const first = named(write?.member) ?? named(status.leader) ?? status.members[0];
@@ -105,7 +108,8 @@ function Rect({ box: { left, top, width, height }, ...attributes }) {
   return html`<rect x=${left} y=${top} ...${{ width, height, ...attributes }} />`;
 }
 
-// Entry draws a small box with a text, centered on x, y. The look says how safe it is.
+// Entry draws a small box with a text, centered on x, y. The look is a CSS class, such as "memory"
+// or "disk", that shows where the write is stored.
 function Entry({ x, y, text, look, width = entryWidth, ...attributes }) {
   const label = widthOf(text, 7.6) <= width - 4 ? text : fit(text, width - 4);
   return html`
@@ -314,8 +318,9 @@ function Log({ box, write, reached, view }) {
   `;
 }
 
-// Majority draws a place for each member, and fills those of the members that had saved the write
-// when it was committed. After the kill, it shows the members that are left to form a majority.
+// Majority draws a circle for each member, and fills it if the member had saved the write by the
+// time of the commit. After the reader has killed the leader, the circles show which members are
+// still up.
 function Majority({ box, others, status, killed, wasCounted, isUnknown, view, say }) {
   const all = status.members.length;
   const pitch = Math.min(56, (box.width - 12) / all);

@@ -12,7 +12,7 @@ import { Refusal } from "./live-ask.js";
 import { move, prefersStill, stopMotion } from "./motion.js";
 import { linkTo } from "./server.js";
 
-// See frontDoor in home.go.
+// The server embeds these values in the page. See frontDoor in home.go.
 const { words, pages, hasCluster } = JSON.parse($("main").dataset.given);
 const cluster = hasCluster ? runningCluster : await recordedCluster();
 
@@ -53,8 +53,8 @@ function set(change) {
   render(html`<${Tour} />`, $("#tour"));
 }
 
-// show animates a change, and then leaves the reader some time for its sentence. If the reader is
-// skipping the animation, it does neither.
+// show animates a change of the state, and then pauses so that the reader can read the new
+// sentence. If the reader is skipping the animation, it only applies the change.
 async function show(change, pauseMillis = 550) {
   if (state.skipping) return set(change);
 
@@ -283,8 +283,8 @@ function Tour() {
   `;
 }
 
-// offerToContinue links to the page that was read last, or to the next one if the reader reached
-// the final section of a walk.
+// offerToContinue shows a link to the section at which the reader stopped. If that was the final
+// section of a walk, whose ID is "think", the link leads to the next page instead.
 function offerToContinue() {
   const [id, section] = recall("last")?.split("#") ?? [];
   const last = pages.findIndex(page => page.id === id);

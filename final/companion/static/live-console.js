@@ -26,7 +26,8 @@ const examples = [
 
 // ---------- Running a command ----------
 
-// noRequest is the part of the page's state that shows the present, without a traced request.
+// noRequest is a change of the page's state that returns to the present, and forgets the request
+// and the value that the reader had chosen.
 export const noRequest = {
   at: null,
   traceID: null,

@@ -34,8 +34,9 @@ const minRowHeight = 50;
 const minSpacing = 56;
 const capsuleRadius = 12;
 
-// Keys draws the keys of one member, and highlights and explains one value. That is the value with
-// chosen.key and chosen.revision, or else the one at the revision that the followed request made.
+// Keys draws the keys of one member, and highlights and explains the value that chosen.key and
+// chosen.revision identify. If the reader has chosen none, it uses the value at the revision
+// "made", which is the revision that the traced request created.
 export function Keys({ view, isPast, chosen, made, onChoose }) {
   const member = memberToShow(view, chosen.member);
   const keyspace = member?.inside.keyspace;
@@ -62,8 +63,9 @@ export function Keys({ view, isPast, chosen, made, onChoose }) {
   `;
 }
 
-// memberToShow prefers the chosen member, then the leader, and then the highest commit index. It
-// considers only members that have reported their keys.
+// memberToShow returns the member whose keys are drawn. It prefers the chosen member, then the
+// leader, and then the member with the highest commit index. It considers only members that have
+// reported their keys.
 function memberToShow(view, chosenName) {
   const candidates = view.members.filter(member => member.inside);
   return (
@@ -167,7 +169,8 @@ function KeyRow({ row, y, grid, isChosen, onChoose }) {
   `;
 }
 
-// Value draws a capsule, or a dagger for a deletion. A value from before the axis has no bead.
+// Value draws one value of a key as a capsule, or a deletion as a dagger (†). A bead marks the
+// revision of the write, unless that is older than the first revision on the axis.
 function Value({ value, name, from, to, isNewest, isBeforeAxis, marked, onChoose }) {
   const { revision, deleted } = value;
   const text = deleted ? say("deleted") : value.text;

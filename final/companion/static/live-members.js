@@ -26,7 +26,8 @@ import { roleShape, say } from "./live-parts.js";
 
 const namesWidth = 88;
 
-// A leader sends ten heartbeats per second, which is too fast to follow. The ring shows one of them.
+// A leader sends ten heartbeats per second, which is too fast to follow, so the ring shows only one
+// per second.
 const heartbeatMillis = 1000;
 
 // ownEntries maps the entries that the cluster writes by itself to the names of their labels. See
@@ -56,8 +57,8 @@ function layout(count) {
   };
 }
 
-// Members highlights the entry at index, and the member whose name is chosen. Without onAct, the
-// buttons are disabled.
+// Members draws the ring of members, their logs, and their buttons. It highlights the log entry at
+// index, and the member that the prop "chosen" names. Without onAct, the buttons are disabled.
 export function Members({ view, index, chosen, isMoving, onChoose, onAct }) {
   const { members } = view;
   const { rowHeight, height, ringWidth } = layout(members.length);
@@ -132,7 +133,8 @@ function MemberRing({ members, chosen, isMoving, ...ring }) {
   return html`<${Ring} ...${{ nodes, messages, cuts }} ...${ring} />`;
 }
 
-// lastBootstrapIndex returns the index that precedes the first entry from a client in any log.
+// lastBootstrapIndex returns the last index before any log has an entry from a client. The cluster
+// has written the entries up to that index by itself.
 function lastBootstrapIndex(view) {
   const entries = view.members.flatMap(member => member.inside?.entries ?? []);
   const fromClients = entries.filter(entry => !ownEntries.has(entry.text));
@@ -188,8 +190,9 @@ function MemberLogs({ view, index, width, height, rowHeight }) {
   `;
 }
 
-// rowOf returns a member's row for Logs. The members are polled one after another, so an index from
-// one response can be ahead of the log from another. Such an index is capped.
+// rowOf returns a member's row for Logs. The members are polled one after another, so the commit
+// index or the matchIndex can be newer than the member's log. Both are therefore capped at the end
+// of the log.
 function rowOf(member, view) {
   const row = {
     name: member.name,

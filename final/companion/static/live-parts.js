@@ -7,7 +7,7 @@ import { linkTo } from "./server.js";
 
 export const { words, walks, hasSources, canRecord } = JSON.parse($("main").dataset.given);
 
-// say returns one of liveWords in live.go, with each %s replaced by the next value.
+// say returns a text from liveWords in live.go, with each %s replaced by the next value.
 export const say = (name, ...values) => words[name].replace(/%s/g, () => values.shift());
 
 // messageOf returns what to tell the reader about a request to the cluster that has failed.
@@ -29,5 +29,5 @@ export function Walk({ id }) {
 // final/cmd/cluster/history.go has two roles that draw.js does not know.
 const borrowedShapes = { leaderless: "candidate", silent: "down" };
 
-// roleShape returns the role as which draw.js should draw a member.
+// roleShape maps a member's role to one that draw.js can draw.
 export const roleShape = role => borrowedShapes[role] ?? role;

@@ -10,8 +10,8 @@ import { isSite } from "./server.js";
 const minDuration = 20_000;
 const icons = { resume: "M4.5 3l6 4-6 4z", pause: "M4.5 3v8M9.5 3v8" };
 
-// Strip shows the moment at, or the present if at is null. The timeline belongs to the
-// request that is being followed, if there is one.
+// Strip draws the lanes with a handle at the time "at", or at the present if "at" is null. The
+// timeline belongs to the request that is being followed, if there is one.
 export function Strip({ strip, at, timeline, onTime, onPause }) {
   const now = at || strip.to;
   const action = at ? "resume" : "pause";
@@ -68,7 +68,8 @@ export function Strip({ strip, at, timeline, onTime, onPause }) {
   `;
 }
 
-// eventsOf returns the events to label in chronological order, including the followed entry.
+// eventsOf returns the events that get a label on the strip, in chronological order. They include
+// the log entry of the request that is being followed.
 function eventsOf(strip, timeline) {
   const events = [...strip.events];
   if (timeline?.index && timeline.at >= strip.from) {

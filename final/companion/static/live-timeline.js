@@ -166,8 +166,8 @@ function RowName({ row, timeline, grid }) {
   `;
 }
 
-// RowNote says what came of a row. It goes after the row's last hop, and after any reply whose
-// arrow would otherwise run through it.
+// RowNote draws the note that describes the outcome of a row. The note goes after the row's last
+// hop, and after any reply whose arrow would otherwise run through the text.
 function RowNote({ row, timeline, grid }) {
   const noteWidth = 110;
   const { points } = grid;

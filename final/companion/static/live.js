@@ -64,7 +64,8 @@ function applyChange(state, change) {
 
 // ---------- Changes ----------
 
-// receiveView takes the result of a poll.
+// receiveView returns the change of state for the result of a poll. The view is null if the server
+// did not respond.
 function receiveView(state, view) {
   if (!view) return { gone: true };
 
@@ -92,7 +93,8 @@ function togglePause({ at, view }) {
   return { at: at || !view ? null : view.at };
 }
 
-// currentHop returns the hop that the reader chose, or else the one that decides the request.
+// currentHop returns the position of the hop that the reader chose. The default is the hop at which
+// a write is committed or a read is confirmed, or else the first hop.
 function currentHop({ waterfall: { hops }, hop }) {
   if (hops[hop]) return hop;
   const deciding = hops.findIndex(({ step }) => step === "committed" || step === "confirmed");

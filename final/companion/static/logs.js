@@ -36,7 +36,8 @@ export const logsHeadingHeight = 24;
 // entryName returns the name by which motion.js knows an entry in the log of the named node.
 export const entryName = (name, entry) => `entry ${name} ${entry.index}/t${entry.term}`;
 
-// tickWidth is the width of a column whose entries are too old to get a box.
+// tickWidth is the width of a column of ticks. A tick is a thin bar without a label, which stands
+// for an old entry when there is no room for its box.
 export const tickWidth = 12;
 
 /**
@@ -162,7 +163,8 @@ function LogEnd({ row, y, grid }) {
   `;
 }
 
-// TickTerms labels the first tick of each term that spans at least two ticks.
+// TickTerms writes the term above the entries that are drawn as ticks (thin bars). It labels the
+// first tick of each term, unless the term has only one tick and so leaves no room for the label.
 function TickTerms({ entries, grid }) {
   return entries.map(({ index, term }, i) => {
     const beginsTerm = index === grid.first || entries[i - 1]?.term !== term;
@@ -174,7 +176,8 @@ function TickTerms({ entries, grid }) {
   });
 }
 
-// FirstTickIndex labels the first tick with its index, if there are enough ticks to make room.
+// FirstTickIndex writes the index above the first entry that is drawn as a tick (a thin bar),
+// provided that the ticks together are wide enough for the label.
 function FirstTickIndex({ grid }) {
   if (grid.firstBox - grid.first <= 3) return null;
   return html`<text y="16" class="axis">${grid.first > 1 && "… "}${grid.first}</text>`;

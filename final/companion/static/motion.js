@@ -162,8 +162,8 @@ function sizeOf({ shape }) {
   return { width: shape.width.baseVal.value + "px", height: shape.height.baseVal.value + "px" };
 }
 
-// slide returns the effects for a thing that is in both frames. Each effect is an element and its
-// keyframes. There are none if the thing stays as it is.
+// slide returns the effects that move and resize a thing that is in both frames. Each effect is a
+// pair of an element and its keyframes. The list is empty if the thing keeps its position and size.
 function slide(before, after, offset) {
   const effects = [];
 
@@ -212,8 +212,9 @@ function enter(newcomer, origin) {
   return [appear, [element, { clipPath }]];
 }
 
-// plan returns the journeys of the things that leave, and of those that slide or enter. A journey
-// has the name of its thing, a turn, and effects.
+// plan compares the things in two frames. It returns a journey for each thing that travels out of
+// the picture (leaving), and for each that moves or appears (coming). A journey has the name of its
+// thing and a list of effects. A coming journey also has a turn, which orders it among the others.
 function plan(before, after) {
   function pointsOf(route) {
     if (typeof route !== "string") return route;
@@ -253,7 +254,8 @@ function plan(before, after) {
 
 // ---------- Timing ----------
 
-// maxTrips limits how long the turns of one motion take together.
+// The turns of one motion together take at most maxTrips times the duration --trip in look.css. If
+// there are more turns than that, each is shortened.
 const maxTrips = 3;
 
 // backdropOf returns the data-backdrop attributes of a picture. A drawing changes one of them when

@@ -32,8 +32,9 @@ export function remember(key, value) {
   }
 }
 
-// onKey binds a key, such as "j" or "ArrowLeft", to an action. The action is skipped while the
-// focus is on an element that needs the key for typing or pressing, or is outside of within.
+// onKey binds a key, such as "j" or "ArrowLeft", to an action. The key works only while the focus
+// is inside the element "within". It is left alone if the focused element needs it, as a text field
+// does.
 export function onKey(key, action, within = window) {
   let owners = "input:not([type=checkbox]), textarea, select, dialog";
   if (key === " " || key === "Enter") owners += ", a, button, summary, input";
@@ -94,7 +95,8 @@ function setUpCheckboxes() {
   }
 }
 
-// setUpDialogs closes a dialog when its backdrop is clicked, which counts as the dialog itself.
+// setUpDialogs makes each dialog close when its backdrop is clicked. The browser reports such a
+// click with the dialog itself as the target.
 function setUpDialogs() {
   for (const dialog of $$("dialog")) {
     dialog.onclick = event => {

@@ -80,7 +80,8 @@ function LoadFailure({ problem, say, on }) {
   `;
 }
 
-// Words shows the sentence for the current step, and below it either a problem or more background.
+// Words shows the sentence for the current step. Below the sentence is an error message if there is
+// one, and otherwise a longer explanation.
 function Words(props) {
   const { run, step, cue, heading, playing, planted, say } = props;
   const problem = props.problem || (run.full && step === run.steps.length - 1 && say("full"));

@@ -21,7 +21,8 @@ const main = $("main");
 const pane = $("#pane");
 const cues = $$(".cue");
 
-// See pane in cues.go. The playground has no first cue.
+// The server embeds these values in the page; see the type pane in cues.go. On the playground,
+// firstCue is not set.
 const { words, scenes, first: firstCue, bugs } = JSON.parse($("#given").dataset.given);
 
 // mainBug is the planted bug that shows what happens without the walk's rule.
@@ -88,7 +89,8 @@ const hiddenParts = new CSSStyleSheet();
 document.adoptedStyleSheets = [hiddenParts];
 
 // hideParts hides the parts of the picture that the text has not introduced, unless the reader is
-// exploring the picture. See Parts in walk.Cue.
+// exploring the picture. A cue names parts by their CSS classes: "+term" is hidden until the reader
+// reaches that cue, and "-match" is hidden on the whole page. See Parts in walk.Cue.
 function hideParts() {
   const reached = cues.indexOf(state.chosen);
   const hiddenBy = (cue, i) =>
@@ -256,12 +258,14 @@ const isAtEnd = () => state.step === state.run?.steps.length - 1;
 // or the reader has added an act to it, provided that the run has not reached its size limit.
 const isEndless = () => (state.place.do || !state.place.scene) && !state.run.full;
 
-// runsOnItsOwn reports whether a step is beyond the script, if there is one.
+// runsOnItsOwn reports whether a step comes from a freely running simulation, as opposed to a
+// scene's script or a fixed recording.
 const runsOnItsOwn = step => !state.run.fixed && !state.run.steps[step].paragraph;
 
 const currentMoves = () => state.run.steps[state.step].moves;
 
-// around returns a place whose window has the given move in its middle; see scenario.RecordUntil.
+// around returns a copy of a place that loads the steps before and after the given number of moves;
+// see scenario.RecordUntil. A scene without acts needs no such window, because it is loaded whole.
 function around(place, moves) {
   const halfWindow = 120;
   const isScripted = place.scene && !place.do;
@@ -273,7 +277,8 @@ function seek(moves, playing = false, place = state.place) {
   return open(around(place, moves), undefined, { moves, playing });
 }
 
-// A tick lasts long enough to follow its messages. Without any, there is nothing to wait for.
+// tickMillis says how long playback takes for one tick of the simulated clock. A busy tick is slow
+// enough for the reader to follow its messages. An idle tick has no messages, and passes quickly.
 const tickMillis = { busy: 800, idle: 110 };
 
 // clock is the Animation that times the current tick. Like all animations, it pauses while the page
@@ -285,8 +290,9 @@ function stopClock() {
   clock = null;
 }
 
-// playTick shows a step, lets all its messages travel at the same time, and continues at the next
-// tick. It also shows each act in between, and pauses at a violation.
+// playTick plays one tick of the simulated clock. It shows the given step, lets all its messages
+// travel at the same time, and then continues at the next tick, or at the reader's next act if that
+// comes first. Playback pauses at a step that violates an invariant.
 function playTick(step) {
   const { run } = state;
   const isLatest = beginMove();
@@ -388,7 +394,8 @@ function placeWith(acts) {
   return { ...state.place, do: acts.map(act => `${act.after} ${act.command}`).join(",") };
 }
 
-// maxActs is the limit that package scenario sets.
+// maxActs is the most acts that package scenario accepts in one run. A run of up to
+// quickReplayMoves moves replays so quickly that an act need not be shown as pending.
 const maxActs = 100;
 const quickReplayMoves = 300;
 
@@ -529,8 +536,9 @@ for (const type of ["wheel", "touchstart", "pointerdown", "keydown"]) {
   addEventListener(type, unpin, { capture: true, passive: true });
 }
 
-// A cue shows at most maxWaypoints steps on its way. If there are more than unhurriedWaypoints, it
-// speeds up, so that it never takes much more than three seconds.
+// When the picture plays to the step of a cue, it shows at most maxWaypoints steps on the way. If
+// there are more than unhurriedWaypoints, it speeds up, so that it never takes much more than three
+// seconds.
 const maxWaypoints = 8;
 const unhurriedWaypoints = 3;
 
@@ -544,16 +552,17 @@ function waypoints(run, from, to) {
   return [...eventful.filter((_, i) => (i + 1) % stride === 0), to];
 }
 
-// previousStep returns the step of the cue before the given one, if the scene leads from there to it.
+// previousStep returns the step of the cue before the given one. It returns undefined if that cue
+// belongs to another scene, or to a later step of the same scene.
 function previousStep(cue) {
   const previous = cues[cues.indexOf(cue) - 1]?.dataset;
   const step = Number(previous?.step);
   return previous?.scene === cue.dataset.scene && step <= cue.dataset.step ? step : undefined;
 }
 
-// startOf returns the step from which a cue plays. That is where the picture is, if it shows another
-// step of the cue's scene. Otherwise it is the step of the previous cue, or else the start of the
-// scene if that is near, or else the previous step.
+// startOf returns the step from which the picture plays to a cue. If the picture shows another step
+// of the cue's scene, it starts there. Otherwise it starts at the previous cue if possible, at step
+// 0 if the cue is near the beginning, or else one step before the cue.
 function startOf(cue) {
   const step = Number(cue.dataset.step);
   if (prefersStill()) return step;
@@ -569,8 +578,9 @@ function showStill(scene, step) {
   open({ scene }, Number(step), { keepsCode: true });
 }
 
-// showStart shows the scene of a cue that the reader has not reached yet, as it is before that cue.
-// A planted bug would give away what is coming, so the scene is shown without it.
+// showStart shows the scene of a cue that the reader has not reached yet, at the step of the
+// previous cue or else at the beginning. In the latter case, it shows the scene without its planted
+// bug, which would give away what is coming.
 function showStart(cue) {
   const { scene } = cue.dataset;
   const step = previousStep(cue);

@@ -92,8 +92,8 @@ function showNextTo(dialog, box) {
 
 const arrowDirections = { ArrowDown: 1, ArrowRight: 1, ArrowUp: -1, ArrowLeft: -1 };
 
-// Menu is a <dialog>, so the browser keeps the focus inside it, closes it on Escape, and then
-// restores the focus.
+// Menu offers the commands for the node or the message that was pressed. It is a <dialog>, so the
+// browser keeps the focus inside it, closes it on Escape, and then restores the focus.
 export function Menu({ menu, run, step, say, on }) {
   // The clock may be running, so look up the node's current state.
   const node = menu.node && ringAt(run, step, "", false, say).nodes[menu.node.id - 1];

@@ -112,7 +112,7 @@ export function Choices({ run, place, scenes, planted, isPlayground, say, on }) 
   `;
 }
 
-// Sample draws one item of the legend. A cue can hide the item by naming its part.
+// Sample draws one item of the legend. The part is a CSS class by which a cue can hide the item.
 function Sample({ text, part, children }) {
   const shape = html`<svg width="18" height="14" aria-hidden="true">${children}</svg>`;
   return html`<span class=${part}>${shape}${text}</span>`;

@@ -8,7 +8,7 @@ import { freshWrite } from "./raftmenu.js";
 import { cutsAt, majorityOf, nameOf } from "./raftrun.js";
 import { sidesOf } from "./walls.js";
 
-// nodesAt returns the nodes with their IDs, those in the latest term first.
+// nodesAt returns the nodes at a step with their IDs, sorted by descending term.
 function nodesAt(run, step) {
   const nodes = run.steps[step].nodes.map((node, i) => ({ ...node, id: i + 1 }));
   return nodes.sort((a, b) => b.term - a.term);

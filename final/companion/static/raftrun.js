@@ -175,8 +175,8 @@ export function roundAt(run, step) {
   return { candidate: leader, term, yes, no: [], heading: "round", read: latestAt(step) };
 }
 
-// requestsAt returns the client's latest requests. A request is news if it is sent in this step,
-// or gets its outcome.
+// requestsAt returns the client's latest requests at a step. It sets isNew if a request is sent in
+// this step, and isNews if the request is sent or gets its outcome in this step.
 export function requestsAt(run, step, say) {
   const { requests = [] } = run.steps[step];
   return requests.map(request => {
@@ -216,7 +216,8 @@ export const cutsAt = (run, step) =>
   (run.steps[step].cuts ?? []).map(([from, to]) => [from - 1, to - 1]);
 
 // clientMessagesAt returns the responses that the client gets in a step, and the requests that are
-// new or waiting. A request moves before the cluster does anything, and a response afterward.
+// new or waiting. Their turns make the animation move a request before the messages between the
+// nodes, and a response after them.
 function clientMessagesAt(run, step, say) {
   const { nodes } = run.steps[step];
   const client = nodes.length;
@@ -288,8 +289,9 @@ function messagesAt(run, step, say) {
   return messages.sort(ascending(message => message.ended));
 }
 
-// wordsOfKinds lists the kinds of message that are labeled with a word and a look. The first match
-// counts, and the patterns cover the names that both engines use.
+// wordsOfKinds gives the label of a message by its kind. Each row has a pattern for the kind, the
+// key of the label for say, and the label's CSS class. The first match counts. The patterns cover
+// the names in both implementations of Raft, such as RequestVote and MsgVote.
 /** @type {[RegExp, string, string][]} */
 const wordsOfKinds = [
   [/PreVote$/, "askPreVote", "ballot"],
@@ -300,7 +302,8 @@ const wordsOfKinds = [
   [/TimeoutNow/, "timeoutNow", "plain"],
 ];
 
-// loadOf returns the load and the look of a message.
+// loadOf returns a message's load, which is the short label on its arrow, and the look, which is
+// the CSS class of that label. See RingMessage in ring.js.
 function loadOf(message, run, say) {
   const { kind, refusal, snapshot, first, last, lastTerm } = message;
   if (refusal) return { load: say("refusal"), look: "plain" };

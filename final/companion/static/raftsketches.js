@@ -8,9 +8,10 @@ import { logsAt, majorityOf, nameOf } from "./raftrun.js";
 
 // ---------- Machines without Raft ----------
 
-// Each design lists the value of x on each machine, and the writes that the machine has received.
-// If there is a cut, it is in the cable that leads to the last machine. A design with disks
-// shows etcd members instead. It lists the words for what their disks hold, and who is down.
+// designs holds the sketches that Machines can draw. Most list the value of x on each machine, and
+// the writes that each machine has received. If hasCut is set, the cable to the last machine is
+// cut. A design with "disks" shows etcd members instead: "disks" holds the key of each member's
+// caption, and "down" the positions of the members that are down.
 const designs = {
   single: { values: [0], writes: ["put x=0: OK"] },
   pair: { values: [0, 0], writes: ["put x=0: OK"] },
@@ -63,8 +64,8 @@ export function Machines({ name, width, height, say }) {
 
 const downAt = ({ run, step }) => run.steps[step].nodes.filter(node => node.role === "down").length;
 
-// Sizes draws clusters of three, four and five nodes, each with as many crashes as the run has.
-// The view "seats" draws only the cluster of the run.
+// Sizes draws clusters of three, four and five nodes, each with as many crashed nodes as the run
+// has at this step. If the view's name is "seats", it draws only the cluster of the run's own size.
 export function Sizes(props) {
   const { nodes } = props.run.steps[props.step];
   const isDown = id => nodes[id - 1].role === "down";
@@ -80,7 +81,8 @@ export function Sizes(props) {
   return html`<${Clusters} ...${props} clusters=${clusters} />`;
 }
 
-// Sites draws five nodes in two data centers and in three. The data center of S1 fails.
+// Sites compares two ways to place five nodes: in two data centers, and in three. Each placement
+// lists the IDs of the nodes in each data center. The last data center, which has S1, fails.
 export function Sites(props) {
   const placements = [
     [
@@ -98,8 +100,8 @@ export function Sites(props) {
   return html`<${Clusters} ...${props} clusters=${clusters} />`;
 }
 
-// Clusters draws a row of seats for each cluster, with the crashed nodes last. A cluster works if
-// its running nodes reach the line.
+// Clusters draws each cluster as a row of circles, with the crashed nodes last. A vertical line
+// marks the majority, so a cluster works if its running nodes reach that line.
 function Clusters({ clusters, width, height, say }) {
   const rowHeight = Math.min(120, height / clusters.length);
   const pitch = Math.min(68, (width - 110) / 5);
@@ -160,7 +162,8 @@ const sketches = {
     return { from: 1, to: 2 };
   },
 
-  // The next entry is committed, although only S1 has this one.
+  // The entry after the marked one is committed, although only S1 has the marked entry. The other
+  // logs have a hole in its place.
   holes(rows, index) {
     const { term } = rows[0];
     for (const row of rows) {

@@ -52,8 +52,9 @@ const views = {
   renumber: { Panel: Paxos, isAlone: true },
 };
 
-// viewOf returns the view of the cue that is being read. The view stays while the reader steps
-// through the cue's scene. If it hides the ring, it stays only for the step that leads to the cue.
+// viewOf returns the item of views that the current cue selects, or {} if there is none. The view
+// remains while the reader steps through the cue's scene. However, a view that hides the ring
+// remains only at the cue's own step and at the step before it.
 export function viewOf({ run, step, place, heading, cue, chosen }) {
   const { scene, step: cueStep, mark = "" } = (heading ?? cue ?? chosen)?.dataset ?? {};
   const name = mark.split(" ").at(-1);
@@ -68,7 +69,7 @@ export function viewOf({ run, step, place, heading, cue, chosen }) {
   return { ...view, name, index, tally: view.tallyAt?.(run, step, index) };
 }
 
-// Stage takes the props of Pane.
+// Stage draws the picture of the current step. It takes the props of Pane.
 export function Stage(props) {
   const { run, step, cue, say, on } = props;
 
@@ -218,8 +219,8 @@ function layoutTall(width, height, nodeCount) {
   };
 }
 
-// layoutPhone stacks the parts. It shows either the client or the votes. Next to a text, it also
-// has to choose between the ring and the logs.
+// layoutPhone stacks the parts, and shows either the client or the votes. The playground has room
+// for both the ring and the logs, but the page of a lesson or a walk shows only one of them.
 function layoutPhone(width, height, props) {
   const band = { x: 0, y: 0, ...clientSize };
   const below = y => ({ x: 0, y, width, height: height - y });
@@ -239,8 +240,8 @@ function layoutPhone(width, height, props) {
   return hasRoom ? { ...boxes, logs: below(bandHeight) } : { logs: below(0) };
 }
 
-// isAboutVotes reports whether the cue asks for a tally, or else whether an election is under way
-// and the client has no news.
+// isAboutVotes reports whether the votes matter more than the client at this step. That is the case
+// if the cue asks for a tally, or if an election is under way and no request is sent or completed.
 function isAboutVotes({ run, step, view, say }) {
   if (view.tally) return true;
 

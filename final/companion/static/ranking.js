@@ -40,7 +40,8 @@ function chineseTerms(run) {
   return [...characters, ...pairs];
 }
 
-// partsOf returns a word. For a name such as ReadIndex, it also returns the parts.
+// partsOf returns a list that holds the word and, if the word is in camel case, its parts. For
+// example, ReadIndex gives ReadIndex, Read and Index.
 function partsOf(word) {
   const parts = word.split(/(?<=[a-z])(?=[A-Z])/);
   return parts.length > 1 ? [word, ...parts] : parts;
@@ -78,8 +79,9 @@ function nearWords(word) {
   });
 }
 
-// correct replaces a word that is unfinished or misspelled with the stem of the most common word
-// that the reader may have meant. For any other word, it returns the stem.
+// correct returns the term to search for in place of a word. If the index has the word's stem, that
+// is the term. Otherwise the word is unfinished or misspelled, and correct returns the most common
+// indexed term that the reader may have meant. If nothing is similar, it returns the stem.
 function correct(index, word) {
   const term = stem(word);
   const nearTerms = new Set(nearWords(word.toLowerCase()).map(stem));

@@ -105,8 +105,9 @@ function handleScroll() {
   followReader(currentSection, readingLine);
 }
 
-// announceCue tells the picture how far the reader is. The event names the last cue whose paragraph
-// has reached the reading line. If the current section's first cue is still ahead, it names that too.
+// announceCue tells player.js how far the reader has come, by sending the event "cue". In the
+// event, "reached" is the last cue whose paragraph has reached the reading line, and "ahead" is the
+// current section's first cue if the reader has not reached it yet.
 function announceCue(readingLine) {
   const isReached = mark => topOf(mark.previousElementSibling) <= readingLine;
   const marks = $$(".cue, .no-picture", currentSection);

@@ -219,7 +219,8 @@ function routeTo(point, edgeX, offset) {
 
 // ---------- The log ----------
 
-// entriesOf returns an entry for each request that has made the log longer, with its frame's step.
+// entriesOf returns a log entry for each frame whose request has made the log longer. The entry's
+// step is the position of that frame.
 export function entriesOf(states) {
   return states
     .map(({ index, term, request }, step) => ({ index, term, label: request, step }))

@@ -195,7 +195,7 @@ function isCovered(load, circles, labels) {
   return labels.some(label => overlaps(label, label.halfWidth + 6, loadHalfHeight + 4));
 }
 
-// These roles have no shape of their own.
+// borrowedShapes maps each role that has no shape of its own to the role whose shape it uses.
 const borrowedShapes = { "pre-candidate": "candidate", learner: "follower" };
 
 // Node draws a circle with the node's name and term. An arc around it is the election timer.
@@ -291,7 +291,8 @@ function Cut({ from, to, isOneWay }) {
   `;
 }
 
-// Track draws the line that a message travels along, and names both ends of its journey.
+// Track draws the line that a message travels along. It puts an Anchor at each end of the journey,
+// so that motion.js can move the message from one to the other.
 function Track({ message, transform, length, stop }) {
   return html`
     <g transform=${transform} class=${hue(message.term)}>

@@ -57,7 +57,8 @@ function resultItem({ title, where, url, text = "" }, terms) {
   return element("li", {}, link);
 }
 
-// excerpt returns the nodes that show a term in its context. It uses the first term that text has.
+// excerpt returns the DOM nodes for a short passage of text, with a search term highlighted in it.
+// It uses the first of the terms that occurs in the text, and returns [] if none does.
 function excerpt(text, terms) {
   // An English term is only a stem, so the pattern includes the rest of its word.
   const patternOf = term => new RegExp(/^\w/.test(term) ? `\\b${term}\\w*` : term, "i");

@@ -4,7 +4,8 @@
 import { top } from "./server.js";
 import { loadSimulator } from "./simulator.js";
 
-// waiting counts the downloads for which each of the messages in pages/site.html is shown.
+// waiting counts the downloads in progress, by kind. Each kind has a loading message in
+// pages/site.html, which is shown while its count is above 0.
 const waiting = { file: 0, recording: 0, simulator: 0 };
 
 function countWaiting(kind, change) {

@@ -25,9 +25,10 @@ function toward(a, b, distance) {
   return { x: a.x + (b.x - a.x) * fraction, y: a.y + (b.y - a.y) * fraction };
 }
 
-// layoutWalls returns a wall for each side but the largest. A wall has the nodes of its side, and
-// three points. A side gets no wall if its nodes are not neighbors, because no line separates them
-// from the others.
+// layoutWalls returns the walls that show a partition. A side is a group of nodes that can reach
+// each other, and each side but the largest gets a wall around it. A wall has the nodes of its
+// side, and three points. A side gets no wall if its nodes are not neighbors in the ring, because
+// no line separates them from the others.
 export function layoutWalls(circles, cuts) {
   const count = circles.length;
   if (count < 3) return [];

@@ -31,7 +31,8 @@ export function Interval({ state, frames, step, width, height, mark, say }) {
   `;
 }
 
-// layout sorts the keys together with the ends of the intervals, which take less room.
+// layout places the keys and the bounds of the reads on one line, in sorted order. A bound that is
+// not itself a key gets less room, because it has no label on the line.
 function layout(reads, width, height) {
   const { keys } = reads[0].state;
   const ends = reads.flatMap(({ state }) => [state.key, state.end]).filter(Boolean);

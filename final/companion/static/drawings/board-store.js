@@ -47,9 +47,9 @@ export function Store({ state, i, view }) {
   `;
 }
 
-// layout gives a row to each key so far, and a column to each revision of the whole part. The key
-// whose fields are labeled gets extra room. When that key's versions are shown, a phone has no room
-// for the other keys.
+// layout gives a row to each key that has appeared so far, and a column to each revision in this
+// part of the scene. The key state.key gets extra room for the labels of its fields. While its
+// versions are shown, a phone has no room for the other keys.
 function layout(state, keysSoFar, i, { wide, stores, surveys }) {
   const box = stores[i];
   const { changes, keys: allKeys, revisions, maxTTL } = surveys[i];
@@ -193,7 +193,8 @@ function Discarded({ store, calls, i, grid, view }) {
   `;
 }
 
-// Reach draws a line through the history. A read looks back from there, and a watch looks ahead.
+// Reach draws a vertical line through the history at the revision that a call asks for. A read sees
+// the changes to the left of the line, and a watch receives those to the right.
 function Reach({ call, grid, view }) {
   const { readAt, watchFrom, refused } = call;
   if (!readAt && !watchFrom) return null;

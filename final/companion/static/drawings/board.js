@@ -219,8 +219,9 @@ function Messages({ state, step, latestCalls, view }) {
   `;
 }
 
-// layoutMessages returns the requests and responses of the calls. Those of one call are side by side,
-// between its client and its store. If they would reach below another client, they are stacked.
+// layoutMessages returns the positions of the calls' requests and responses. The two messages of a
+// call are side by side, between its client and its store. On a phone, they are stacked instead if
+// together they are wider than the client.
 function layoutMessages(calls, view) {
   const spacing = view.wide ? 16 : 3;
 

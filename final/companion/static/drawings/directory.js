@@ -49,15 +49,16 @@ const hueOf = text => hue(Number(text.split("/t")[1]));
 // indexOf returns the index in a record such as "3/t1" or "snapshot(3)", or 0 if it has none.
 const indexOf = text => Number(text.match(/\d+/) ?? 0);
 
-// reachOf returns the highest index that a file holds. A snapshot has it in its name: "1-a.snap".
+// reachOf returns the highest log index that a file covers. A snapshot's name ends with that index
+// in hexadecimal, so "1-a.snap" gives 10.
 function reachOf(file) {
   const inName = file.path.match(/-(\w+)\.snap/);
   if (inName) return parseInt(inName[1], 16);
   return file.applied ?? Math.max(0, ...recordsOf(file).map(indexOf));
 }
 
-// rowsOf returns the files from top to bottom. The spare file follows the segments, so that it
-// stays in its row when it becomes one of them.
+// rowsOf returns the files from top to bottom. The preallocated .tmp file comes right after the
+// WAL's segments, so that it stays in its row when it becomes the next segment.
 function rowsOf(state) {
   const isSpare = file => file.path.endsWith(".tmp");
   const segments = filesIn(state, "wal").sort(ascending(isSpare));
@@ -357,7 +358,8 @@ function Segment({ file, row, state, view, mark, say }) {
   `;
 }
 
-// kindOf returns the key of the words that describe a snapshot, a database or a backup.
+// kindOf returns the kind of a file outside the WAL, such as "snap" or "backup". The kind is also
+// the key under which say finds the file's description.
 function kindOf({ path, gone }) {
   if (gone) return "gone";
   if (path.startsWith("/")) return "backup";
@@ -374,8 +376,9 @@ function labelsOf(file, say) {
   return [say(kind, keys), keys, say("has keys")];
 }
 
-// Snapshot draws a snapshot, a database or a backup as a bar over the entries whose result it holds.
-// The bar is named after its content, so it moves to another row when its file is renamed.
+// Snapshot draws a snapshot, a database or a backup as a bar over the entries whose result it
+// holds. For motion.js, the bar is identified by its content and not by its path, so it slides to
+// another row when its file is renamed.
 function Snapshot({ file, view, say }) {
   const kind = kindOf(file);
   const reach = reachOf(file);

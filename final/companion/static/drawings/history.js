@@ -109,9 +109,9 @@ function History({ state, view, mark, say }) {
   `;
 }
 
-// Band draws a watch request. It is solid up to the last revision that the caller has seen, and
-// continues as an arrow while it is waiting for more. A stream or a request replaces the one before
-// it, and takes over its cursor.
+// Band draws a watch request as a bar up to the last revision that the caller has seen, followed by
+// an arrow while the request is waiting for more. Bands of the kind "watch" each have their own
+// cursor. A "stream" or a "request" replaces the band before it, so only the last one has a cursor.
 function Band(props) {
   const { band, i, state, view, mark, say } = props;
   const y = view.y(i);

@@ -396,8 +396,8 @@ function KeyBytes({ record, view, say }) {
   `;
 }
 
-// RevisionHandle moves among the frames of the same kind as this one. A frame's name is its kind
-// and its revision, such as "read 4".
+// RevisionHandle draws a slider that moves among the frames of the same kind as this one: writes,
+// reads or compactions. A frame's name is its kind and its revision, such as "read 4".
 function RevisionHandle({ state, frames, step, view, say, go }) {
   let kind = "write";
   if (state.compacted) kind = "compact";

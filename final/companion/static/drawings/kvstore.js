@@ -33,7 +33,8 @@ export function Drawing({ state, states, width, height, mark, say }) {
   `;
 }
 
-// layout gives a column to each entry of the scene. Those of empty entries are narrow.
+// layout gives a column to each log entry of the scene. An entry without a command gets a narrow
+// one.
 function layout(states, width, height) {
   const wide = width >= 600;
   const allEntries = states.flatMap(state => state.entries);

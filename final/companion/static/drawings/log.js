@@ -120,7 +120,8 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
   `;
 }
 
-// drawnBytes returns how many bytes are drawn before an offset in the file.
+// drawnBytes returns how many bytes are drawn before an offset in the file. That can be less than
+// the offset, because the middle of a long record is left out.
 function drawnBytes(records, offset) {
   const counts = records.map(({ at, size }) => {
     const count = Math.min(offset - at, size);
@@ -250,7 +251,8 @@ function Entry({ text, look, x, y, width, height = 26, motion }) {
   `;
 }
 
-// Replay draws, under each entry of the file, the log as it is when that entry has been read.
+// Replay shows how reading the file rebuilds the log. Under each record that holds an entry, it
+// draws the log as it is once that record has been read.
 function Replay({ view, say }) {
   const records = view.records.filter(holdsEntries);
   const rowCount = Math.max(...records.map(record => record.log.length));
@@ -374,7 +376,8 @@ function Break({ x, height }) {
   return [0, height].map(y => html`<path class="drawn" d="M${x - 5} ${y + 4}l4 -8m2 8l4 -8" />`);
 }
 
-// fieldsOf returns the fields of a record as it was saved, each with its range of listed bytes.
+// fieldsOf returns the fields of a record as it was saved. Each has a range of positions in the
+// result of listedBytes, which is shorter than the record by the number of bytes in omitted.
 function fieldsOf(record, omitted) {
   const lengthEnd = 8;
   const [typeEnd, checksumEnd, dataEnd] = record.ends;
@@ -498,7 +501,8 @@ function Diagnosis({ isMarked, state, view, say }) {
   `;
 }
 
-// Condition draws a check mark or a cross. The three are side by side, or stacked on a phone.
+// Condition draws one of the three conditions for a torn write, with a check mark if it holds and a
+// cross if not. The three are side by side, or stacked on a phone.
 function Condition({ i, holds, isMarked, view, say }) {
   const third = (view.width - view.left) / 3;
   const { x, y, width } = view.wide

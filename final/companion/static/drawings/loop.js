@@ -68,8 +68,8 @@ function layout(width, height) {
   return { wide, width, height, bottom, side, loop, wires, rowY, pitch, entryAt };
 }
 
-// Loop draws the goroutine and the log that it owns as one shape. The select points at the channel
-// that it has chosen.
+// Loop draws the goroutine node.run and the log that it owns as one shape. Inside it, a line leads
+// from a box labeled "select" to the channel that the select statement has chosen.
 function Loop({ state, view, say }) {
   const { wide, width, height, bottom, loop } = view;
   const left = loop.x - loop.width / 2;

@@ -104,7 +104,8 @@ function Changes({ state, states, view }) {
   `;
 }
 
-// Votes draws a box for each voter, with those that run first, and a bar at the majority.
+// Votes draws a box for each voter, starting with the voters that are running, and a bar after as
+// many boxes as a majority needs.
 function Votes({ state, voters, view }) {
   const y = view.y(0.03) + 36;
   const size = { y, width: view.pitch - 8, height: view.wide ? 30 : 20 };

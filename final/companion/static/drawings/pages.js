@@ -24,8 +24,8 @@ import { thing } from "../motion.js";
  * @property {number[]} [records]
  */
 
-// Each level of a tree has a depth from 0 to 1. Its turn says when its pages move, because a commit
-// writes them from the leaves up.
+// levels describes each level of a tree. The depth is its vertical position, from 0 at the top to 1
+// at the bottom. The turn orders the animation, which follows a commit from the leaves up.
 const levels = {
   meta: { depth: 0, turn: 4 },
   root: { depth: 0.27, turn: 2 },
@@ -36,7 +36,8 @@ const savingTurn = 3; // The other pages reach the file before the meta page is 
 
 const isReader = tree => tree.meta < 0;
 
-// nameOf includes a page's contents, because a page that has been reused is a different thing.
+// nameOf returns the name by which motion.js knows a page. The name includes the page's contents,
+// so that a page that has been reused is animated as a new one.
 const nameOf = (id, pages) => `page ${id}: ${pages[id].records ?? pages[id].below}`;
 
 function pagesOf(tree, pages) {

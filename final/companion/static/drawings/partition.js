@@ -51,8 +51,9 @@ export function Drawing({ state, states, past, width, height, say }) {
   `;
 }
 
-// layout puts the client to the right of its member. On a phone it is below, and shows only one call.
-// The side of a member says whether its history is above (-1) or below (1) it.
+// layout puts the client to the right of the member that it talks to. On a phone, the client is
+// below that member, and shows only one call. The field "side" says whether a member's history is
+// drawn above (-1) or below (1) the member.
 function layout(width, height) {
   const wide = width >= 600;
   const client = wide

@@ -139,7 +139,8 @@ function layout(state, states, marks, width, height) {
 
 // ---------- The ring ----------
 
-// parseMessage turns a line into a RingMessage, except for its position.
+// parseMessage turns a line such as "S1 → S2 MsgApp Term:2" into a RingMessage (see ring.js). The
+// caller adds the field "at".
 function parseMessage(line, rows, marked, say) {
   const header = headerOf(line, rows);
   const { load, look } = loadOf(line, header.type, marked, say);
@@ -283,7 +284,7 @@ function Label({ x = 0, text, outline }) {
   return html`<${Tile} outline=${outline || "reach"} text=${text} ...${box} />`;
 }
 
-// Caption names the line, in the column of the nodes' names.
+// Caption labels the line of details below a log. The label is in the column of the nodes' names.
 function Caption({ text }) {
   return html`<text x="-14" y="4.5" class="end axis">${text}</text>`;
 }
@@ -381,8 +382,9 @@ const setsOf = row =>
 const countIn = (names, backers) => names.filter(name => backers?.includes(name)).length;
 const isMajority = (names, backers) => 2 * countIn(names, backers) > names.length;
 
-// Voters draws the voters that a node counts. At a candidate, and at each of two rival leaders, it
-// shows who has voted for it. At any other leader it shows who has acknowledged its last entry.
+// Voters draws the voters in a node's configuration. If the node is a candidate, or one of two
+// rival leaders, the voters that have voted for it are filled in. For any other leader, the voters
+// that have acknowledged its last entry are filled in.
 function Voters(props) {
   const { row, state, isMarked, say } = props;
   const marked = isMarked("voters");

@@ -78,7 +78,8 @@ function Entry({ entry, state, view }) {
   `;
 }
 
-// Value draws a part of the band. It is colored only while the database really has that value.
+// Value draws one value of the key, below the part of the log in which that value applies. It is
+// colored only if the database has that value in the current frame.
 function Value({ value, state, view }) {
   const isCurrent = state.v3.startsWith(value.text);
   const look = isCurrent ? `disk ${hue(value.term)}` : "gone";
@@ -98,7 +99,8 @@ function Cursor({ state, view }) {
   `;
 }
 
-// Read draws the path of a read to the band, and the value that it brings back.
+// Read draws an arrow from a caller up to the row of the key's values, and the value that the read
+// returns. A read that has to wait stops at a gate on the way.
 function Read({ read: { request, result, gate }, row, state, view }) {
   const y = (0.68 + 0.22 * row) * view.height;
   const caller = { ...boxAt(58, y, request.replace(" (", "\n(")), width: 114 };

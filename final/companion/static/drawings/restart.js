@@ -149,7 +149,8 @@ function Panel({ y, height, name, look, view: { left, right } }) {
   `;
 }
 
-// Effect links an entry to its target. The link of an entry that was skipped ends at a bar.
+// Effect draws a curve from an applied entry to the part of the member's state that it changes. If
+// the entry was skipped because the database already had it, the curve stops short at a bar.
 function Effect({ box, state, view }) {
   const target = view.targets[box.target];
   const link = { name: box.index, look: `message ${hue(box.term)} ${box.textPart}` };

@@ -71,7 +71,8 @@ export function Drawing(props) {
   `;
 }
 
-// layout gives a column to each revision, but adds those after the bump only when it has happened.
+// layout gives a column to each revision. A restore can bump the revision, which makes it jump far
+// ahead. The revisions after that jump get their columns only in the frames that have the bump.
 function layout(props) {
   const { state, states, height } = props;
   const stage = layoutStage(props);

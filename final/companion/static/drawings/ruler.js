@@ -44,7 +44,8 @@ import { Bead } from "../requests.js";
 
 const partHeight = 124;
 
-// Entries reach the log before a Ready hands them out.
+// turns gives the order in which things move; see motion.js. Entries reach the log before a Ready
+// hands them out.
 const turns = { log: 0, ready: 1 };
 
 /** @param {import("../pane.js").DrawingProps<Ruler>} props */
@@ -172,8 +173,9 @@ function Label({ x, y, text, marked, alignEnd }) {
   `;
 }
 
-// AppliedAndCommitted draws a line after each of the two entries. Their labels extend in opposite
-// directions so that they never overlap. Near the right edge, "committed" is shortened.
+// AppliedAndCommitted draws a line after the last applied entry, and another after the last
+// committed one. Their labels extend in opposite directions so that they never overlap. Near the
+// right edge, "committed" is shortened.
 function AppliedAndCommitted({ state, view, isMarked }) {
   const y = view.axisY;
   const appliedX = view.x(state.applied + 1);
@@ -289,7 +291,8 @@ function EntryBox({ row, y, entry, state, view, isMarked }) {
   `;
 }
 
-// Highlight is invisible unless it is marked, so that a box has the same outer size in every frame.
+// Highlight draws a halo around a box. If the box is not marked, the halo is invisible but still
+// there, so that the box has the same outer size in every frame.
 function Highlight({ marked, width, height }) {
   const box = { ...grown({ width, height }, 5), rx: 8 };
   return html`<rect class=${marked ? "marked" : "reach"} ...${box} />`;
@@ -524,7 +527,8 @@ function componentFor(value) {
   return value.includes("/t") ? Entries : PlainValue;
 }
 
-// PlainValue moves the last word to a second line if the value is too wide.
+// PlainValue draws the value of a field of the Ready as text. If the value is too wide, its last
+// word goes on a second line.
 function PlainValue({ value: text, width }) {
   const value = text.replace("Vote:", "Vote:S");
   const end = widthOf(value, 6.5) > width ? value.lastIndexOf(" ") : value.length;
@@ -591,8 +595,9 @@ function Message({ name, value, width, isDone }) {
   `;
 }
 
-// Counter draws two bars along the ruler: the entries that the counter already included when the
-// node started, and those that the Ready delivers. An increment that is in both is flagged.
+// Counter shows whether a restart applies entries twice, for a state machine that counts "+1"
+// entries. One bar covers the entries that the counter already included when the node started, and
+// another covers those that the Ready delivers. An increment that is in both is flagged.
 function Counter({ state, view, isMarked, say }) {
   const { before, counted, first, after } = state.counter;
   const { wide, x, centerX } = view;

@@ -133,9 +133,10 @@ function layout(calls, now, width, height) {
   };
 }
 
-// layoutLanes returns the y coordinates of the lanes, and a function for that of a call's labels.
-// The labels go directly above or below the hub, which is the lane with the most calls, so the gaps
-// next to the hub get all the spare height. Gap i lies between lanes i and i+1.
+// layoutLanes returns the y coordinates of the lanes, and a function labelY that gives the y
+// coordinate of a call's labels. The labels go directly above or below the hub, which is the lane
+// with the most calls, so the gaps next to the hub get all the spare height. Gap i lies between
+// lanes i and i+1.
 function layoutLanes(calls, { top, bottom, plainGap }) {
   const laneCount = calls[0].parties.length;
   const callCounts = range(0, laneCount).map(
@@ -196,8 +197,9 @@ function Lane({ party, lane, state, now, view }) {
   `;
 }
 
-// ThickLanes draws the thick stretches of column i. A stretch begins at the call's arrow, or
-// overlaps the previous stretch to hide the seam.
+// ThickLanes thickens the lanes that call i lists in its field "thick", within that call's column.
+// The thick line begins at the call's arrow. If the lane was already thick in the previous column,
+// the two lines overlap slightly instead, so that no seam shows.
 function ThickLanes({ calls, i, view }) {
   return calls[i].thick?.map(lane => {
     const continues = calls[i - 1]?.thick?.includes(lane);

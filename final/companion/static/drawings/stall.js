@@ -89,7 +89,8 @@ function Heartbeats({ state, view }) {
   `;
 }
 
-// Wait draws the disk's work, and below it the loop that waits for that work.
+// Wait draws a bar for the slow disk operation, and below it a bar in the row of the loop that is
+// blocked by that operation, which is either the Raft loop or the apply loop.
 function Wait({ state, view }) {
   const { rows, tickX, waitY, say } = view;
   const left = tickX(view.begin);

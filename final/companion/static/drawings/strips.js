@@ -98,8 +98,8 @@ function Strip({ strip, view }) {
   `;
 }
 
-// MovingParts repeats the outline of the current file and its longest range of pages in use. They
-// move from row to row, growing or shrinking on the way.
+// MovingParts draws a second copy of the file's outline and of its longest range of pages in use.
+// Only the current row has these copies, so they slide from row to row and show the change in size.
 function MovingParts({ strip, view }) {
   const lengthOf = ([from, to]) => to - from;
   const longest = strip.ink.reduce((a, b) => (lengthOf(b) > lengthOf(a) ? b : a));

@@ -103,8 +103,9 @@ function clientsOf(states) {
   });
 }
 
-// nodesOf returns the nodes of a tree in order. It adds one for each of the paths that does not
-// exist, and for any of its parents that do not exist either.
+// nodesOf returns the nodes of a store's tree, sorted by path. If one of the given paths is not in
+// the tree, it adds a placeholder that is marked as absent, and does the same for its missing
+// parents.
 function nodesOf(store, paths) {
   const nodes = [...store.nodes];
   for (let path of paths) {
@@ -269,8 +270,8 @@ function Listing({ boxes, view, say }) {
   `;
 }
 
-// Client draws what a client believes, and its compare-and-swap as an arrow. The arrow of a refused
-// request stops short of the file.
+// Client draws a client's compare-and-swap as an arrow, and a tag that says whether the client was
+// told that it has won. The arrow of a refused request stops short of the file.
 function Client({ client, boxes, spots, view, say }) {
   const { name, expected, found, won } = client;
   const box = boxes.get(name);

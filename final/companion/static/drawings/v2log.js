@@ -137,8 +137,8 @@ function Writes({ states, step, width, height, mark, view, say }) {
   `;
 }
 
-// entriesOf returns the entries that the members apply in the frames. The request of such a frame
-// begins with the member's name.
+// entriesOf returns the log entries that the members apply in the given frames. In such a frame,
+// the request is the member's name followed by the entry. Other frames, such as reads, are skipped.
 function entriesOf(states) {
   return states.flatMap(state => {
     const [member, ...words] = state.request.split(" ");
@@ -207,8 +207,8 @@ function Lock({ state, states, past, height, mark, view, say }) {
   ];
 }
 
-// Lane draws a member's copy of the first lock as a bar up to its expiry, the time in the last SYNC
-// entry that the member has applied, and the member's own clock.
+// Lane draws three things on a member's time axis: a bar for its copy of the first lock, which ends
+// at the lock's expiry; the time in the last SYNC entry that it has applied; and its own clock.
 function Lane({ store, log, firstLock, y, mark, view, say }) {
   const { name, clock } = store;
   const [file] = filesOf(store);

@@ -62,7 +62,8 @@ const goroutines = {
 // At these steps the entry becomes more durable, so they are drawn like entries in a log.
 const entryLooks = { appended: "memory", saved: "disk", committed: "committed" };
 
-// The wait after these steps has a label, if its bar is longer than minLength.
+// waitLabels labels the bar that shows a caller waiting after one of these steps. The word is a key
+// for say, and the label appears only if the bar is longer than minLength pixels.
 const waitLabels = {
   proposed: { word: "waits", minLength: 250 },
   waiting: { word: "round", minLength: 124 },
@@ -150,9 +151,9 @@ function layout({ state, states, width, height, isMarked, say }) {
   };
 }
 
-// layoutColumns returns the label, the width of the box and the pitch of each hop. If the labels do
-// not all fit, the marked hops get theirs first, then the most recent ones, and then those that
-// have not happened yet.
+// layoutColumns returns a column for each hop, with its label, the width of its box, and its pitch,
+// which is the width of the whole column. If the labels do not all fit, the marked hops get theirs
+// first, then the most recent ones, and then those that have not happened yet.
 function layoutColumns({ hops, at }, room, isMarked, say) {
   const minPitch = 9;
   const columns = hops.map(() => ({ pitch: minPitch }));

@@ -96,7 +96,8 @@ function Gate({ state, frames, step, name, i, view, wide, isMarked, say }) {
   `;
 }
 
-// Work draws a step that follows the checks.
+// Work draws a box for something that the handler does after the checks have passed, such as saving
+// a snapshot.
 function Work({ state, name, i, view, isMarked, say }) {
   const { gateTop, gateBottom, pitch } = view;
   const box = around(view.x(i), view.sender.y, pitch - 6, gateBottom - gateTop);
@@ -169,7 +170,8 @@ function Exchange({ state, history, view, step, width, wide, say }) {
   `;
 }
 
-// Requests shows how far each request of the scene gets. Pressing one goes to its frame.
+// Requests draws a line for each request of the scene, which ends at the last step that the request
+// reaches. Pressing a line goes to that request's frame.
 function Requests({ state, frames, view, width, height, wide, go }) {
   const all = frames.filter(frame => frame.state.view === "checks");
   const pitch = (height - view.belowTop) / all.length;

@@ -70,7 +70,9 @@ export function Dialing(props) {
   `;
 }
 
-// layout zooms in on the first seconds, until the stream is old enough to time out.
+// layout shows only the first 4 seconds, until the scene has lasted longer than the stream's
+// timeout. From then on it shows 21 seconds, and makes room for the chart of the reader's waiting
+// time.
 function layout({ state, width, height }) {
   const hasChart = state.seconds > timeoutSeconds;
   const end = hasChart ? 21 : 4;

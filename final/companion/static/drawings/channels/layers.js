@@ -168,7 +168,8 @@ function Network({ state, view, width, wide, isMarked, say }) {
   `;
 }
 
-// Journey draws the path of a message, with the message where that path ends.
+// Journey draws the path of a message from the sender's raft to the point where it arrives or is
+// dropped. The message itself is drawn at the end of that path.
 function Journey({ state, message, view, width, wide, isMarked, say }) {
   const { sender, receiver, raftY, raftBottom, callY } = view;
   const hasChannel = message.channel in view.channelY;

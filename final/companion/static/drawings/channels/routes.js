@@ -189,7 +189,9 @@ function Report({ state, view, height, step, wide }) {
   );
 }
 
-// Switch draws a button that goes to the frame in which only this channel's state is different.
+// Switch draws a button that cuts or restores a channel. Every combination of cuts has been
+// recorded as a frame, so the button goes to the frame that differs from the current one only in
+// this channel.
 function Switch({ state, frames, channel, y, view, wide, say, go }) {
   const isCut = state.details.includes(channel.name);
   const action = say(isCut ? "restore" : "cut");

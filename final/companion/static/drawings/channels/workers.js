@@ -109,7 +109,8 @@ function Queue({ state, waiting, view, wide, say }) {
   `;
 }
 
-// Worker draws a goroutine, and the message whose request it is waiting for.
+// Worker draws one of the pipeline's goroutines. If the goroutine has posted a message and is
+// waiting for the HTTP response, that message is drawn inside it.
 function Worker({ i, waiting, view, wide, isMarked, say }) {
   const { x, y } = view.worker(i);
   const { width, height } = view.workerSize;

@@ -65,7 +65,7 @@ function layout({ width, height }) {
   };
 }
 
-// Timer draws the ticks that have led to a local message.
+// Timer draws the calls to Tick that have made the node send a message to itself, such as MsgHup.
 function Timer({ state, step, view, marks }) {
   const pitch = Math.min(22, (view.boxWidth - 24) / state.ticks);
   const { left, y } = view;
@@ -143,7 +143,8 @@ function TermCase({ name, i, view, input, before, termCase, marks, say }) {
   `;
 }
 
-// State draws a state, and the transition that leads to it from the left.
+// State draws the box of one role, such as Candidate, and the arrow that leads to it from the role
+// on its left.
 function State({ role, i, view, node, before, say }) {
   const y = view.y.rules;
   const box = view.box(i, y, view.stateHeight);
@@ -166,7 +167,7 @@ function State({ role, i, view, node, before, say }) {
   `;
 }
 
-// Token draws a node inside the box of its state.
+// Token draws a node as a circle inside the box of its current role.
 function Token({ row, i, view, marks }) {
   const x = view.x(roles.indexOf(row.role)) + (i - 1) * view.boxWidth * 0.3;
   const y = view.y.rules + 10;

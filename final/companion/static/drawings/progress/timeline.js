@@ -32,9 +32,10 @@ export function Timeline(props) {
   `;
 }
 
-// flightsOf returns the messages, each with the steps at which it was sent and at which it ended.
-// A scene about reads shows other messages only while they are new. Of similar messages that are
-// sent in one step, only the last is kept.
+// flightsOf returns the messages to draw, each with the steps at which it was sent and at which it
+// ended. In a scene about reads, a message that has nothing to do with a read is included only if
+// it has just been sent or has just ended. If a step sends several messages of one type along the
+// same link, only the last is kept.
 function flightsOf(past, topic) {
   const flights = new Map();
   past.forEach((state, sent) => {
