@@ -146,7 +146,7 @@ func TestHandWrittenActions(t *testing.T) {
 	for s.Step() {
 		f := s.Frame()
 		down = down || f.At > 40*Tick && !f.Servers[1].Up
-		apart = apart || len(f.Cuts) == 4
+		apart = apart || len(f.Cuts) == 4 // S3 is cut off from two peers, in both directions.
 		if f.At > 95*Tick {
 			require.True(t, f.Servers[1].Up)
 			require.Empty(t, f.Cuts)

@@ -274,6 +274,7 @@ func TestDamageMatrixOfASmallLog(t *testing.T) {
 
 // TestDamageMatrixOfALargeLog damages every sector of a log with several segments. It zeroes the
 // sector, fills it with junk, flips one bit, zeroes the rest of the file, and truncates the file.
+// Opening the log must either fail, or return a prefix of its entries.
 func TestDamageMatrixOfALargeLog(t *testing.T) {
 	testenv.Long(t)
 	w := newLog(t, *damageSegment)

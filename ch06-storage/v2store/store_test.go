@@ -138,7 +138,8 @@ func TestConcurrentReadersAndWriter(t *testing.T) {
 	require.EqualValues(t, 60, s.Index())
 }
 
-// A request without a TTL carries the expiry time 0, and its node must be permanent.
+// A request without a TTL carries the expiry time 0. Any time before minExpireTime, which is the year 2000,
+// therefore means that the node is permanent.
 func TestAnExpiryBeforeTheYear2000IsPermanent(t *testing.T) {
 	s := New("/0", "/1")
 	for _, at := range []time.Time{{}, time.Unix(0, 0), minExpireTime.Add(-1)} {

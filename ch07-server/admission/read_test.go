@@ -41,6 +41,7 @@ func TestAReadIsNotRepeatedWhenTheAuthStoreChanges(t *testing.T) {
 	require.Len(t, values, 1)
 }
 
+// If authentication is enabled while a read is running, a user without permission must not get the result.
 func TestAuthenticationIsEnabledDuringARead(t *testing.T) {
 	m := started(t)
 	m.makeAccounts()

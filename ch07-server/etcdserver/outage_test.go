@@ -71,7 +71,8 @@ func TestAMemberWithoutAMajorityReturnsSpecificErrors(t *testing.T) {
 	})
 }
 
-// The quota is also checked when an entry is applied, because concurrent writes can each fit on their own.
+// Writes that each fit may exceed the quota together, so the quota is checked again when an entry is applied.
+// The alarm must be active before the caller gets the error. The test slows down applying to expose a late alarm.
 func TestTheAlarmIsActiveWhenAWriteFailsForLackOfSpace(t *testing.T) {
 	inCluster(t, 0, func(t *testing.T, c *testCluster, _ []*EtcdServer) {
 		cfg := c.memberConfig(0, 1)

@@ -194,7 +194,7 @@ func TestAServerThatIsTooOldGetsAnError(t *testing.T) {
 	require.NoError(t, c.SetVersion(version.MustParse("3.4.99"), nil))
 }
 
-// TestADamagedTreeIsRefused recovers from trees that no member ever wrote.
+// Recover must reject malformed membership data in the v2 store.
 func TestADamagedTreeIsRefused(t *testing.T) {
 	trees := []struct{ name, path, value, reason string }{
 		{"member ID that is not hex", "/0/members/xyz/raftAttributes", `{}`, "/0/members/xyz"},

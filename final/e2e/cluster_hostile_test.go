@@ -72,7 +72,7 @@ func (c *testCluster) alarm(via, of *localcluster.Member, action pb.AlarmRequest
 	require.NoError(c.t, err)
 }
 
-// The test sends each transaction in the table hostile through Debian's member ("there"), and then through
+// The test sends each of the hostile transactions above through Debian's member ("there"), and then through
 // ours ("here"), both with and without a NOSPACE alarm. The status codes must be equal unless the row names a
 // difference. After each transaction, all members must hold the same data.
 func TestHostileEntries(t *testing.T) {

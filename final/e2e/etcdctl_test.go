@@ -14,7 +14,7 @@ import (
 )
 
 // A cluster of one member loses its majority when a second member has been added but is not running yet.
-// On both servers, etcdctl must still print how to start the new member, and list the members.
+// With our server and with Debian's, etcdctl must still print how to start the new member, and list the members.
 func TestASecondMemberIsAddedAndListed(t *testing.T) {
 	bothServers(t, func(t *testing.T, binary string) {
 		s, err := NewServer(binary, t.TempDir(), Options{})

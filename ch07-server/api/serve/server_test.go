@@ -78,8 +78,8 @@ func TestOnePortServesGRPCAndHTTP(t *testing.T) {
 	require.Equal(t, "hello world", string(body))
 }
 
-// A client certificate can identify a user, so the HTTP handler must see it, both behind the splitter and
-// on a port that serves only HTTP.
+// A client certificate can identify a user, so the HTTP handler must see it, both on a port that is shared
+// with gRPC and on one that serves only HTTP.
 func TestAHandlerKnowsTheCertificate(t *testing.T) {
 	ca := testcert.NewCA(t, "clients")
 	cert, key := ca.Issue(t, testcert.Name{CN: "joe"})

@@ -250,6 +250,7 @@ func TestACompactorStoppedBeforeRunDoesNothing(t *testing.T) {
 	})
 }
 
+// The function scenario has already called Run. A second call must not cause a second compaction.
 func TestRunStartsOnlyOneGoroutine(t *testing.T) {
 	scenario(t, Policy{Period: time.Hour}, perMinute, func(t *testing.T, c *cluster, k *Compactor) {
 		k.Run()

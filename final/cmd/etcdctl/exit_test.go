@@ -19,7 +19,7 @@ import (
 	"insideetcd/ch08-client/v3rpc/v3rpctest"
 )
 
-// The line with the result is the same as in etcdctl 3.4. Any further information is printed after it.
+// The short text of an error must be the same as in etcdctl 3.4. Any further advice goes into separate hints.
 func TestHintsArePrintedAfterTheResult(t *testing.T) {
 	refused := &clientv3.EndpointError{Endpoint: "m1:2379", Step: clientv3.StepTLS, Err: clientv3.ErrNoTLS}
 	const lookFirst = "retry it only if it is safe to repeat"

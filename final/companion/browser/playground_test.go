@@ -51,7 +51,7 @@ func TestAMovingMessageCanBeDelayedAndDropped(t *testing.T) {
 	b := newTab(t, pages)
 	b.openRunning("")
 
-	// Freeze the vote requests in flight, far from where a still picture would draw them.
+	// Freeze the vote requests in the middle of their animation, so that the click has to hit a moving message.
 	b.waitFor(`$$("[data-message] > g").filter(e => e.getAnimations().length).length >= 4 &&
 		document.getAnimations().map(a => { a.playbackRate = 0; a.currentTime = 720; })`)
 	b.click("[data-message] .reach")

@@ -330,6 +330,8 @@ func TestFaultsByMouseAndByKeyboard(t *testing.T) {
 	}
 }
 
+// Dropping a message at step 16 of a recorded scene starts an alternative run. The browser's Back button
+// returns to the original one.
 func TestActingInThePastBeginsABranch(t *testing.T) {
 	b := newTab(t, pages)
 	b.open(replication + "?scene=replication&step=16")

@@ -249,7 +249,8 @@ function isAboutVotes({ run, step, view, say }) {
   return electionsAt(run, step).length > 0 && !hasNews;
 }
 
-// isAboutLogs reports whether the cue that is being read is about an entry or a snapshot.
+// isAboutLogs reports whether to show the logs. That is the case if a node has a snapshot, or if
+// the current passage of the text highlights an entry and the logs are not empty.
 function isAboutLogs({ run, step, cue, chosen }) {
   const { nodes } = run.steps[step];
   if (nodes.some(node => node.snapshot)) return true;

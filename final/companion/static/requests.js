@@ -146,7 +146,8 @@ export function Store({ x, y, revision, view }) {
 
 // Exchange draws the request in the upper left corner with an arrow to the point "to", and the
 // response in the upper right corner with an arrow from the point "from". An arrow reaches its
-// point from above, or along the edge of the picture if the point has isSide set. A phone has no arrows.
+// point from above, or along the edge of the picture if the point has isSide set. The arrows
+// are omitted in a narrow picture.
 export function Exchange({ state, view, to, from = to }) {
   const request = boxAt(0, 18, state.request?.replace("\n", " ") ?? "");
 

@@ -71,6 +71,7 @@ func TestABrokenInvariantIsExplained(t *testing.T) {
 	s.Run("it ticks", rule, func() {})
 }
 
+// Ask logs a trace, and then the correct answers to the questions about it as JSON. Silent discards what is logged.
 func TestAnswersAreTheLastLine(t *testing.T) {
 	e := &fakeTest{}
 	Ask(e, "what happened", 3, "b", true)

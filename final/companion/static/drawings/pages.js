@@ -126,7 +126,8 @@ function Edges({ tree, state: { pages }, view }) {
   return html`<path class=${tree.current ? "drawn" : "thin older-tree"} d=${edges.join("")} />`;
 }
 
-// Box draws page id, centered on x, y. The reader's copy of a meta page has a negative id.
+// Box draws the page with the given id, centered on x, y. A negative id stands for a read
+// transaction's copy of a meta page.
 function Box({ id, x, y, width, height, label, note, motion, state, isMarked }) {
   const box = around(0, 0, width, height);
   const marked = id >= 0 && isMarked(id);

@@ -147,7 +147,7 @@ function parseMessage(line, rows, marked, say) {
   return { ...header, key: line, label: line, load, look: classes(look, marked && "noticed") };
 }
 
-// loadOf returns the short label on the arrow of a message, and its look.
+// loadOf returns the text (load) and the CSS class (look) of the label on a message's arrow.
 function loadOf(line, type, marked, say) {
   const valueAfter = label => line.split(label)[1]?.split(" ")[0];
   const isRejected = line.includes("Rejected");
