@@ -68,7 +68,7 @@ func TestMalformedChangesAreRefused(t *testing.T) {
 		{"context is not JSON",
 			raftpb.ConfChange{ID: 5, NodeID: 1, Context: []byte("{")}, "context of configuration change 5"},
 		{"two members", raftpb.ConfChange{ID: 5, NodeID: 0x1f, Context: []byte(`{"id":32}`)},
-			"is for member 1f, its context for member 20"},
+			"is for member 1f, but its context is for member 20"},
 		{"unknown type", raftpb.ConfChange{ID: 5, Type: 7, NodeID: 1, Context: []byte(`{"id":1}`)}, "unknown type 7"},
 	}
 	for _, row := range rows {

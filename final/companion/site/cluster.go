@@ -49,7 +49,8 @@ func (s site) recordCluster() error {
 	r.play()
 	for _, l := range lang.All {
 		trace := r.send("GET", "timeline", l, "")
-		recording, _ := json.Marshal(map[string]any{"timeline": trace, "views": r.views[l]}) // the parts are JSON already
+		// This cannot fail, because the parts are JSON already.
+		recording, _ := json.Marshal(map[string]any{"timeline": trace, "views": r.views[l]})
 		r.keep(s.save(l.String()+"/cluster.json"+gzipped, recording))
 	}
 
