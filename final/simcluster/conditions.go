@@ -41,10 +41,11 @@ func Choose(seed uint64) Conditions {
 
 	// A follower forwards each renewal to the leader, which first applies what is committed, and now and then confirms
 	// its leadership. It may also have to wait for a checkpoint to be committed, and then clear it through the log.
+	// Under load, each of these commits can take ten syncs, because snapshots and new segments share the disk.
 	hasCheckpoints := r.IntN(3) == 0
 	c.Storm.RenewalTime = c.RoundTrip + c.RoundTrip/4 + c.SyncTime
 	if hasCheckpoints {
-		c.Storm.RenewalTime += 3*c.RoundTrip + 8*c.SyncTime
+		c.Storm.RenewalTime += 3*c.RoundTrip + 20*c.SyncTime
 	}
 
 	// Some seeds have as many leases as their stream can renew in a few seconds.
