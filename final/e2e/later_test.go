@@ -37,7 +37,8 @@ func TestDirectoriesRestoredByEtcd35(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "data")
 	unpack(t, "testdata/later/running-3.5.tgz", dir)
 	before := fingerprint(t, dir)["/member/snap/db"]
-	requireRefused(t, ours(t), serverArgs(dir), "the cluster is at version 3.5.0", "start a server of version 3.5 or newer")
+	requireRefused(t, ours(t), serverArgs(dir),
+		"the cluster is at version 3.5.0", "start a server of version 3.5 or newer")
 	require.Equal(t, before, fingerprint(t, dir)["/member/snap/db"], "a refused database does not change")
 }
 
