@@ -84,7 +84,9 @@ function nearWords(word) {
 // indexed term that the reader may have meant. If nothing is similar, it returns the stem.
 function correct(index, word) {
   const term = stem(word);
-  const nearTerms = new Set(nearWords(word.toLowerCase()).map(stem));
+
+  // Almost any very short word is one mistake away from some other word.
+  const nearTerms = new Set(word.length > 3 ? nearWords(word.toLowerCase()).map(stem) : []);
   const attempts = [
     { queries: [term] },
     { queries: [{ queries: [term], prefix: true }, ...nearTerms] },
