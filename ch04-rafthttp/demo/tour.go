@@ -19,14 +19,14 @@ var Tour = scene.Tour{
 				EN: "The simplest channel is the pipeline, which makes one HTTP request for each message. It works even before two members have set up anything else.",
 				ZH: "最簡單的通道是pipeline，它為每個訊息發出一個HTTP請求。即使兩個成員之間還沒有建立其他通道，它也能使用。",
 			},
-			Scene: "peer S1",
+			Scene: "peer 1",
 		},
 		{
 			Intro: lang.Text{
 				EN: "A request per message is expensive, so members normally use streams, which are HTTP responses that never end. Log entries (MsgApp) have one stream, and heartbeats and votes have another. A snapshot (MsgSnap) comes with a whole database, so it gets a request of its own.",
 				ZH: "每個訊息一個請求的代價太高，所以成員平時使用stream，也就是一直不結束的HTTP回覆。日誌條目（MsgApp）走一個stream，心跳和選票走另一個。快照（MsgSnap）帶著整個資料庫，所以單獨使用一個請求。",
 			},
-			Scene: "peer S2",
+			Scene: "peer 2",
 		},
 		{
 			Intro: lang.Text{
