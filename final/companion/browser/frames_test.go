@@ -81,7 +81,7 @@ func TestTheHandleDragsACompaction(t *testing.T) {
 	b := newTab(t, pages)
 	b.open("/en/ch06-storage/book/en/6.2.1d.md?scene=ch06-storage/mvcc&step=14")
 	b.waitStep(14)
-	assert.Equal(t, 2, eval[int](b, `$$("[data-record] .gone").length`))
+	assert.Equal(t, 2, eval[int](b, `$$("[data-record]:has(.gone)").length`))
 
 	at := eval[[2]float64](b, `(box => [box.x + box.width / 2, box.y + box.height / 2])($(".grip").getBoundingClientRect())`)
 	command(b, input.DispatchMouseEvent, input.DispatchMouseEventParams{
@@ -90,7 +90,7 @@ func TestTheHandleDragsACompaction(t *testing.T) {
 	command(b, input.DispatchMouseEvent, input.DispatchMouseEventParams{
 		Type: "mouseMoved", X: 1400, Y: at[1], Button: "left", Buttons: 1,
 	})
-	b.waitFor(`$(".grip").ariaLabel === "Compact at 5" && $$("[data-record] .gone").length === 3`)
+	b.waitFor(`$(".grip").ariaLabel === "Compact at 5" && $$("[data-record]:has(.gone)").length === 3`)
 	command(b, input.DispatchMouseEvent, input.DispatchMouseEventParams{
 		Type: "mouseReleased", X: 1400, Y: at[1], Button: "left",
 	})

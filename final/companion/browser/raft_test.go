@@ -269,8 +269,13 @@ func TestAPhoneKeepsThePartOfRaftThatTheSentenceIsAbout(t *testing.T) {
 func TestReadingMovesPictureAndCode(t *testing.T) {
 	b := newTab(t, pages)
 	b.open(replication)
-	b.waitStep(16)
+	b.waitStep(0)
 	b.press("jjjjj")
+	b.waitAt("stop4")
+
+	// Scroll the paragraph of the first cue to just above the reading line.
+	eval[any](b, `$("article").scrollBy(0,
+		$("#stop4 .cue").previousElementSibling.getBoundingClientRect().top - innerHeight / 3)`)
 	b.waitSentence("S2 has confirmed entry 2")
 	eval[any](b, `$("#stop4 .cue").scrollIntoView()`) // the next paragraph is being read
 	b.waitSentence("it is still not committed")
@@ -287,6 +292,9 @@ func TestReadingMovesPictureAndCode(t *testing.T) {
 }
 
 func TestEveryCueHasItsPicture(t *testing.T) {
+	// These marks select a view of the picture, and highlight nothing in it.
+	plainViews := []string{"single", "pair", "order", "disagree", "shared"}
+
 	b := newTab(t, pages)
 	b.resize(1280, 720)
 	walks, err := walk.Read(project, lang.English)
@@ -299,8 +307,10 @@ func TestEveryCueHasItsPicture(t *testing.T) {
 			cue := "$$('.cue')[" + strconv.Itoa(i) + "]"
 			b.waitSentence(eval[string](b, cue+".click() ?? "+cue+".textContent"))
 			assert.Empty(t, b.overlaps(".stage text"), "%s, cue %d", id, i+1)
-			assert.True(t, eval[bool](b, `!`+cue+`.dataset.mark || !!$(".stage :is(.marked, .noticed, .broken)")`),
-				"%s, cue %d marks nothing", id, i+1)
+			if mark := eval[string](b, cue+`.dataset.mark ?? ""`); mark != "" && !slices.Contains(plainViews, mark) {
+				assert.True(t, eval[bool](b, `!!$(".stage :is(.marked, .noticed, .broken)")`),
+					"%s, cue %d marks nothing", id, i+1)
+			}
 			assert.True(t, eval[bool](b, "!"+cue+`.dataset.code || $("#code .now").checkVisibility()`),
 				"%s, cue %d", id, i+1)
 		}
