@@ -75,8 +75,9 @@ func TestRegression_S19_AMemberWithChangedDataTakesNoPartInElections(t *testing.
 		healthy, damaged := c.start(members[0].Cfg), c.start(forged)
 		term := damaged.RaftStatus().Term
 		for damaged.Err() == nil {
-			require.Zero(t, healthy.Leader(), "S19: the damaged member has helped to elect a leader")
-			require.Equal(t, term, damaged.RaftStatus().Term, "S19: the damaged member has taken part in an election")
+			// The election's timing decides which of these two signs appears first.
+			hasTakenPart := healthy.Leader() != 0 || damaged.RaftStatus().Term != term
+			require.False(t, hasTakenPart, "S19: the damaged member has taken part in an election")
 			time.Sleep(100 * time.Millisecond)
 		}
 		require.ErrorContains(t, damaged.Err(), "found data inconsistency with peers")
