@@ -41,7 +41,7 @@ func ParseLevel(name string) (slog.Level, error) {
 	case "fatal":
 		return LevelFatal, nil
 	}
-	return 0, fmt.Errorf("--log-level %q is none of debug, info, warn, error, panic, fatal", name)
+	return 0, fmt.Errorf("--log-level %q is not one of debug, info, warn, error, panic or fatal", name)
 }
 
 // LevelName returns zap's name for a level.
