@@ -15,11 +15,18 @@ func members(s *env) {
 	fmt.Println(len(list), "member,", me.Name, "leads:", leader.ID == me.ID,
 		"serves here:", me.ClientURLs[0] == s.endpoint)
 
+	// etcd 3.4 responds to a change of members just before its raft node learns that the change has been
+	// applied, and drops another change that arrives in between. A read through the log closes that gap.
+	settle := func() { must(client.NewKeysAPI(s.client).Get(s.ctx, "/", &client.GetOptions{Quorum: true})) }
+
 	_, err := api.Add(s.ctx, me.PeerURLs[0])
 	printResult("add an existing peer URL", nil, err)
+	settle()
 	// The official client's error has no message in this case, so only check that the call fails.
 	fmt.Println("removing an unknown member fails:", api.Remove(s.ctx, "1234") != nil)
+	settle()
 	printResult("update an unknown member", nil, api.Update(s.ctx, "1234", []string{"http://127.0.0.1:1"}))
+	settle()
 	printResult("update without a change", nil, api.Update(s.ctx, me.ID, me.PeerURLs))
 
 	printResult("sync", nil, s.client.Sync(s.ctx))
