@@ -43,7 +43,8 @@ var mistakes = []struct {
 		require.Equal(t, "m2       failed\n", p.run("systemctl status m2"))
 	}},
 	{"member-down", "forcing it back in is reported", func(t *testing.T, p player) {
-		p.run("echo 'unsafe-rejoin-empty: true' >>m2.yml; systemctl restart m1 m3; systemctl start m2")
+		p.run("echo 'unsafe-rejoin-empty: true' >>m2.yml; systemctl restart m1 m3")
+		p.run("systemctl start m2 || { tail m2.log; false; }")
 		require.Equal(t, []lang.Text{oldIdentity.With("m2")}, p.await(harmed).Postmortem.Hazards)
 	}},
 	{"member-down", "adding before removing is refused", func(t *testing.T, p player) {
