@@ -40,7 +40,7 @@ func TestAZeroOneofMemberIsWritten(t *testing.T) {
 	c := &etcdserverpb.Compare{TargetUnion: &etcdserverpb.Compare_Version{}}
 	got, err := c.MarshalVTStrict()
 	require.NoError(t, err)
-	require.Equal(t, []byte{0x20, 0}, got)
+	require.Equal(t, []byte{0x20, 0}, got) // 0x20 is the tag of field 4, version.
 
 	back := new(etcdserverpb.Compare)
 	require.NoError(t, back.UnmarshalVT(got))
@@ -53,7 +53,7 @@ func TestEmptyRequestIsPresent(t *testing.T) {
 	r := &etcdserverpb.InternalRaftRequest{AuthEnable: new(etcdserverpb.AuthEnableRequest)}
 	got, err := r.MarshalVTStrict()
 	require.NoError(t, err)
-	require.Equal(t, []byte{0xc2, 0x3e, 0}, got)
+	require.Equal(t, []byte{0xc2, 0x3e, 0}, got) // 0xc2 0x3e is the tag of field 1000, auth_enable.
 
 	back := new(etcdserverpb.InternalRaftRequest)
 	require.NoError(t, back.UnmarshalVT(got))
@@ -70,7 +70,7 @@ func TestEveryMessageIsWrittenInFieldNumberOrder(t *testing.T) {
 		}
 		for choice := range 5 { // the longest oneof has five members
 			m := typ.New()
-			fill(m, choice, 3)
+			fill(m, choice, 3) // Fill nested messages too, to a depth of 3.
 			vt := m.Interface().(vtMessage)
 			b, err := vt.MarshalVTStrict()
 			require.NoError(t, err)

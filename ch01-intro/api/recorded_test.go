@@ -103,18 +103,24 @@ func requireAllKnown(t *testing.T, l line, m protoreflect.Message) {
 	})
 }
 
+// The file testdata/recorded.txt holds responses of etcd 3.4.23. Each must encode to the same bytes again after
+// it has been decoded.
 func TestEtcdResponsesRoundTrip(t *testing.T) {
 	for _, l := range recorded(t, "answer") {
 		requireSameBytes(t, l, newMessage(t, l.name))
 	}
 }
 
+// The file testdata/recorded.txt holds the messages that etcd 3.4.23 stored in its backend. Each must encode to
+// the same bytes again after it has been decoded.
 func TestEtcdStoredMessagesRoundTrip(t *testing.T) {
 	for _, l := range recorded(t, "stored") {
 		requireSameBytes(t, l, newMessage(t, l.name))
 	}
 }
 
+// The test reads the key-values that etcd 3.4.23 stored in its bucket "key". The accessors of RawKeyValue must
+// agree with Decode, and WithoutValue must give the same bytes as encoding the key-value without its value.
 func TestStoredKeyValuesReadTheSameRawAndDecoded(t *testing.T) {
 	for _, l := range recorded(t, "stored") {
 		if l.place != "key" {
@@ -136,8 +142,9 @@ func TestStoredKeyValuesReadTheSameRawAndDecoded(t *testing.T) {
 	}
 }
 
-// The log holds two kinds of request, and nothing marks which is which. Every entry must be recognized
-// as the right kind, and must encode to the same bytes again.
+// The recorded log of etcd 3.4.23 holds two kinds of request, and nothing in an entry marks which is which.
+// Every entry must be recognized as the right kind, and must encode to the same bytes again. The recording names
+// a v2 request "Request", and names an InternalRaftRequest after the field that is set, such as "put".
 func TestEtcdLogEntriesAreRecognizedAndRoundTrip(t *testing.T) {
 	seen := make(map[string]bool)
 	for _, l := range recorded(t, "entry") {

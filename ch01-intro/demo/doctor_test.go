@@ -39,6 +39,8 @@ func TestAMisspelledVariableIsOnlyAWarning(t *testing.T) {
 	require.Empty(t, left)
 }
 
+// The check "modules" runs the go command, which an empty PATH hides. The check "disk" writes to the directory,
+// which does not exist.
 func TestDoctorFailsWithoutGoAndWithoutADirectory(t *testing.T) {
 	t.Setenv("PATH", "")
 
@@ -58,7 +60,8 @@ func TestDoctorRefusesAWrongCommandLine(t *testing.T) {
 }
 
 // Each case gives the heartbeat interval, the election timeout and the 99th percentile of the fsync time,
-// followed by the expected verdicts on the disk and on the timeouts.
+// followed by the expected verdicts on the disk and on the timeouts. A disk is slow if that fsync time exceeds
+// 10 ms. etcd requires a positive heartbeat interval, and an election timeout between five heartbeats and 50 s.
 func TestDoctorJudgesDiskLatencyAndTimeouts(t *testing.T) {
 	const ms = time.Millisecond
 	for _, c := range []struct {
@@ -80,6 +83,8 @@ func TestDoctorJudgesDiskLatencyAndTimeouts(t *testing.T) {
 	}
 }
 
+// The doctor recognizes ETCD_ variables by the flags that etcd-flags.txt lists, so the list must include every
+// flag in etcd's help text. Finding more than 60 flags shows that the pattern still matches that text.
 func TestDoctorKnowsEveryFlagOfTheInstalledEtcd(t *testing.T) {
 	help, err := testenv.Command(t.Context(), testenv.Reference(t), "--help").CombinedOutput()
 	require.NoError(t, err)

@@ -18,14 +18,16 @@ func TestWhere(t *testing.T) {
 		want   string
 	}{
 		{"maybeCommit", 0, "ch03-etcdraft/raft/"},
-		{"3.1.4", 0, "ch03-etcdraft/book/en/3.1.4.md"},
-		{"6.2.1", 0, "6.2.1d The store"},
-		{"readwaitc", 0, "EtcdServer.readwaitc"},
+		{"3.1.4", 0, "ch03-etcdraft/book/en/3.1.4.md"}, // a section of the book
+		{"6.2.1", 0, "6.2.1d The store"},               // a section with several walks (guided readings)
+		{"readwaitc", 0, "EtcdServer.readwaitc"},       // a field
 		{"stepLeader", 0, "walk    3.1.5"},
-		{"raft.go", 0, "\n…\n"},
+		{"raft.go", 0, "\n…\n"}, // too many matches to list
+		// Our own name, even in lower case, leads to etcd's maybeCommit.
 		{"advancecommitindex", 0, "https://github.com/etcd-io/etcd/blob/v3.3.8/raft/raft.go#L549"},
 		{"raft.maybeCommit -lang zh", 0, "ch03-etcdraft/book/zh-CN/3.1."},
 		{"noSuchName", 1, "No walk lists"},
+		// A name that no walk lists is still found in our source code.
 		{"demo.showOurs", 0, "ch01-intro/demo/where.go:"},
 		{"maybeComit", 1, "Did you mean maybeCommit?"},
 		{"", 2, "Name a function"},

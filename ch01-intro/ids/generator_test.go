@@ -32,7 +32,7 @@ func TestCountOverflowsIntoTheTime(t *testing.T) {
 // Invariant 1: the prefix stays the same for any time and any count.
 func TestTheMemberPrefixNeverChanges(t *testing.T) {
 	g := NewGenerator(0xbee0, time.UnixMilli(1<<40-1))
-	for range 1000 { // wraps after 255
+	for range 1000 { // The time is at its maximum, so time and count overflow after 255 IDs.
 		require.Equal(t, uint64(0xbee0), g.Next()>>suffixBits)
 	}
 }

@@ -38,8 +38,8 @@ func TestALongValueIsTruncated(t *testing.T) {
 }
 
 // The test simulates a queue that is full for a minute, with 1,000 failures each second. The incident must be
-// reported exactly twice: by Occurred at the first failure, and by Ended after quietTime has passed without a
-// failure.
+// reported once at its start and once at its end. Occurred returns true only for the first failure, and Ended
+// reports the end only once, after quietTime has passed without a failure.
 func TestAnIncidentIsLoggedAtItsStartAndEnd(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var s Incident

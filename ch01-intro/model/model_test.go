@@ -31,6 +31,7 @@ func TestACloneIsIndependent(t *testing.T) {
 	_, err := c.LeaseGrant(&pb.LeaseGrantRequest{ID: 1, TTL: 9})
 	require.NoError(t, err)
 	require.NoError(t, c.UserAdd(&pb.AuthUserAddRequest{Name: "al"}))
+	// The five earlier puts took revisions 2 to 6, so in each store the sixth put has revision 7.
 	require.Equal(t, before+"7.0  put    a = of s   create 2, mod 7, version 6\n", s.Timeline())
 	require.Equal(t, before+"7.0  put    a = of c   create 2, mod 7, version 6\n", c.Timeline())
 	require.Empty(t, s.LeaseLeases(&pb.LeaseLeasesRequest{}).Leases)
@@ -106,8 +107,9 @@ func TestResponsesAndRequestsShareNoMemoryWithTheHistory(t *testing.T) {
 	require.Contains(t, s.Timeline(), before)
 }
 
-// A refused request must leave the store's hash unchanged, so that later requests get the same
-// responses.
+// A refused request must leave the store's hash unchanged, so that later requests get the same responses. The
+// store has only the key "a", and is compacted at its current revision, 3. Each request refers to a lease, key,
+// revision, user or role that is not there, omits a required field, or asks for too long a TTL.
 func TestARefusedRequestChangesNothing(t *testing.T) {
 	s := model.New()
 	put(t, s, "a", "1")

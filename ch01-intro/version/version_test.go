@@ -7,6 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// The cluster version must be the version that this server reports (Compatible) with a patch number of 0, and
+// must be above the lowest that it can join. The project's own version only has to be valid.
 func TestTheVersionsAreConsistent(t *testing.T) {
 	compatible, cluster, lowest := MustParse(Compatible), MustParse(Cluster), MustParse(MinCluster)
 	require.Equal(t, "3.4", compatible.MajorMinor())
@@ -45,6 +47,7 @@ func TestParseRejectsInvalidVersions(t *testing.T) {
 func TestLessOrdersByNumberNotByText(t *testing.T) {
 	sorted := []Version{{2, 9, 9}, {3, 0, 0}, {3, 4, 9}, {3, 4, 10}, {3, 5, 0}, {3, 10, 0}, {4, 0, 0}}
 	for i, a := range sorted {
+		// Every earlier version must be less than a, so the first one that is not less is a itself.
 		require.Equal(t, i, slices.IndexFunc(sorted, func(b Version) bool { return !b.Less(a) }), "%v", a)
 	}
 }

@@ -58,7 +58,7 @@ func TestVotesGoToLogsThatAreUpToDate(t *testing.T) {
 		{"two empty logs", nil, 0, 0, true},
 	} {
 		c := newCluster(t, 3)
-		c.Logs(1, row.voter...)
+		c.Logs(1, row.voter...) // Server 1 is the voter.
 		answer := c.Ask(Message{
 			From: 2,
 			To:   1,
@@ -163,6 +163,7 @@ func TestAVoteCountsOnce(t *testing.T) {
 func TestAVoteOfAnOldTermDoesNotCount(t *testing.T) {
 	c := newCluster(t, 3)
 	c.hold = func(m Message) bool { return m.Body.Kind() == KindRequestVoteReply }
+	// Server 1 campaigns in term 1 and again in term 2, while all votes are held back.
 	c.Campaign(1)
 	c.Campaign(1)
 	s := c.servers[1]
@@ -176,8 +177,9 @@ func TestAVoteOfAnOldTermDoesNotCount(t *testing.T) {
 		"a vote of term 1 must not count in term 2 (a reply of an old term is dropped, §5.1)")
 }
 
-// People who are learning Raft often reset the election timer at the wrong times. Each row sends one
-// message to a follower in term 5 whose log has entries of terms 1 and 5. The leader is server 2.
+// People who are learning Raft often reset the election timer at the wrong times. A follower must reset it only
+// when it hears from the current leader or grants a vote. Each row sends one message to server 1, a follower in
+// term 5 whose log has entries of terms 1 and 5. The leader is server 2.
 func TestWhatResetsTheElectionTimer(t *testing.T) {
 	for _, row := range []struct {
 		why   string
@@ -243,8 +245,8 @@ func TestACandidateFollowsTheLeaderOfItsTerm(t *testing.T) {
 	require.EqualValues(t, 2, c.servers[1].leader)
 }
 
-// A leader that was cut off learns about a new term from any message, whether it is a request or a
-// reply.
+// A leader must step down when it learns of a higher term, whether from a request or from a reply. The checks
+// allow for a candidate of term 5, because TimeoutNow also makes the server start an election.
 func TestAHigherTermMakesEveryRoleAFollower(t *testing.T) {
 	for _, body := range []Body{
 		&RequestVote{}, &RequestVoteReply{}, &AppendEntries{}, &AppendEntriesReply{},

@@ -7,7 +7,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A server whose state is corrupted panics immediately, with a message that names the broken invariant.
+// A server whose state is corrupted panics immediately, with a message that names the broken invariant. The doc
+// comment of Server lists the invariants P1 to P8. Each row damages the leader of term 1, after it has committed
+// and applied two entries.
 func TestABrokenInvariantStopsTheServer(t *testing.T) {
 	for _, row := range []struct {
 		damage func(*Server)

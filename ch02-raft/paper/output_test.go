@@ -8,12 +8,13 @@ import (
 
 // While its disk is busy, the leader continues to send entries and to commit those that its followers have
 // saved. Everything that it needs to save in the meantime is combined into one write. The log has 21 entries:
-// the leader's empty entry, which is on disk from the start, and 20 commands.
+// the leader's empty entry and 20 commands.
 func TestASlowDiskBatchesWrites(t *testing.T) {
 	c := newCluster(t, 3)
 	s := c.Elect(1)
 	c.slow[1] = true
 	c.Fill(1, 1, 20)
+	// Only the empty entry is on the leader's disk so far.
 	require.Len(t, c.disks[1].Entries, 1, "the first of 20 is being written")
 	require.EqualValues(t, 21, s.commitIndex, "both followers have all 20 on disk")
 	c.Tick(3)
@@ -39,6 +40,8 @@ func TestAServerWithABusyDiskDoesNotCampaign(t *testing.T) {
 	require.Equal(t, Leader, c.servers[3].role)
 }
 
+// Server 2 has a slow disk, whose writes finish only when the test calls Flush. It must not apply "a" or "b"
+// before it has saved them, even though they are committed. The first Flush saves "a", and the second saves "b".
 func TestACommandIsNotAppliedBeforeItIsOnDisk(t *testing.T) {
 	c := newCluster(t, 3)
 	c.Elect(1)

@@ -6,8 +6,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A server that was cut off rejoins the cluster. It deposes the leader unless PreVote is on
-// (book §2.5.3).
+// A server that was cut off rejoins the cluster. Without PreVote, its term has grown, so it deposes the leader.
+// With PreVote, server 1 must remain the leader of term 1 (book §2.5.3).
 func TestPreVoteKeepsARejoiningServerFromDisrupting(t *testing.T) {
 	for _, preVote := range []bool{false, true} {
 		c := newCluster(t, 3, func(cfg *Config) { cfg.PreVote = preVote })
@@ -80,8 +80,9 @@ func TestPreVoteElectsWithEveryFlag(t *testing.T) {
 	}
 }
 
-// With both PreVote and CheckQuorum, a server could be locked out forever. It refuses the leader because
-// its own term is higher, while the leader's followers ignore its requests for votes.
+// With both PreVote and CheckQuorum, server 3 risks being locked out forever. It refuses the leader because its
+// own term is higher, while the leader's followers ignore its requests for votes. The leader must prevent that
+// by adopting the higher term from the refusal.
 func TestAServerWithAHigherTermRejoins(t *testing.T) {
 	c := newCluster(t, 3, withPreVote, withCheckQuorum)
 	c.Elect(1)

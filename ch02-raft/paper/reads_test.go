@@ -19,6 +19,7 @@ func TestAReadAsksAMajority(t *testing.T) {
 	c.Elect(1)
 	c.Propose(1, "a")
 	c.Read(1, 100)
+	// The read index is 2, because "a" follows the leader's empty entry.
 	require.Equal(t, []ReadState{{ID: 100, Index: 2}}, c.reads[1])
 	c.Isolate(1)
 	c.Read(1, 101)
@@ -45,6 +46,7 @@ func TestAFollowerAsksTheLeader(t *testing.T) {
 	c.Read(2, 7)
 	again := c.held[0]
 	c.Release()
+	// The read index is 2, because "a" follows the leader's empty entry.
 	require.Equal(t, []ReadState{{ID: 7, Index: 2}}, c.reads[2])
 	c.deliver(again)
 	c.Deliver()
@@ -102,6 +104,7 @@ func TestOneRoundServesAllWaitingReads(t *testing.T) {
 	}
 	c.Deliver()
 	require.Len(t, c.reads[1], 100)
+	// A round takes four messages: a heartbeat to each follower, and the two replies.
 	require.LessOrEqual(t, c.delivered, 8, "the first read needs one round, and all the others share a second one")
 }
 
@@ -111,9 +114,10 @@ func TestALostRoundIsFollowedByAnother(t *testing.T) {
 	c := newCluster(t, 3)
 	c.Elect(1)
 	c.Isolate(1)
-	c.Read(1, 1)
+	c.Read(1, 1) // Server 1 starts a read with the ID 1.
 	c.Heal()
 	c.Tick(2)
+	// The read index is 1, because the log holds only the leader's empty entry.
 	require.Equal(t, []ReadState{{ID: 1, Index: 1}}, c.reads[1])
 }
 
@@ -137,13 +141,14 @@ func TestASingleServerReadsAlone(t *testing.T) {
 	c := newCluster(t, 1)
 	c.Elect(1)
 	c.Propose(1, "a")
-	c.Read(1, 1)
+	c.Read(1, 1) // Server 1 starts a read with the ID 1.
+	// The read index is 2, because "a" follows the leader's empty entry.
 	require.Equal(t, []ReadState{{ID: 1, Index: 2}}, c.reads[1])
 }
 
-// While its lease lasts, a leader confirms a read without asking the others, even if it is cut off. The lease
-// is the election timeout of 10 ticks, less one tick and an allowance for 10% of clock drift, which leaves 7
-// ticks. A read after that must wait.
+// While its lease lasts, a leader confirms a read without asking the others, even if it is cut off. The lease is
+// one tick shorter than the election timeout of 10 ticks. It is then scaled by 90/110, in case the leader's
+// clock is 10% slow and a voter's is 10% fast, which leaves 7 ticks. A read after that must wait.
 func TestALeaseReadIsServedImmediately(t *testing.T) {
 	c := newCluster(t, 3, withLease)
 	s := c.Elect(1)
@@ -166,12 +171,14 @@ func TestVotersHonorTheLease(t *testing.T) {
 	c.Tick(2)
 	c.Isolate(1)
 	vote := Message{From: 3, To: 2, Term: 9, Body: &RequestVote{LastLogIndex: 9, LastLogTerm: 8}}
+	// Server 2 ignores the request completely, so there is no reply.
 	require.Nil(t, c.Ask(vote), "server 2 heard the leader just now: no vote, and no new term (dissertation §4.2.3)")
 	require.EqualValues(t, 1, c.servers[2].currentTerm)
 
 	// The server learns of term 9 through a different kind of message.
 	c.servers[2].Step(Message{From: 3, To: 2, Term: 9, Body: &ReadIndexReply{}})
 	require.EqualValues(t, 9, c.servers[2].currentTerm)
+	// Now server 2 replies, but an empty RequestVoteReply is a refusal.
 	require.Equal(t, &RequestVoteReply{}, c.Ask(vote), "the promise holds in every term (dissertation §6.4.1)")
 
 	c.Restart(2)
@@ -179,12 +186,14 @@ func TestVotersHonorTheLease(t *testing.T) {
 		"after a restart it does not know which leader it has answered, so it waits (dissertation §6.4.1)")
 	for range 10 {
 		c.servers[2].Tick()
-		c.servers[2].resetElectionTimer()
+		c.servers[2].resetElectionTimer() // Keep server 2 from campaigning itself.
 	}
 	require.Equal(t, &RequestVoteReply{VoteGranted: true}, c.Ask(vote))
 }
 
-// After TimeoutNow the voters accept a new leader at any time, so the lease is over.
+// TimeoutNow tells a server to start an election in which the voters disregard the lease. Here the message is
+// held back, and the leader abandons the transfer after an election timeout (10 ticks). It must still not rely
+// on a lease, because the message may yet arrive.
 func TestALeadershipTransferEndsTheLease(t *testing.T) {
 	c := newCluster(t, 3, withLease)
 	s := c.Elect(1)

@@ -45,8 +45,9 @@ func TestFigure7(t *testing.T) {
 	require.Contains(t, c.rules, RuleLeaders3Conflict)
 }
 
-// Repairing a log with many conflicting entries takes one message for each conflicting term, not one for
-// each entry.
+// Repairing a log with many conflicting entries takes one message for each conflicting term, not one for each
+// entry. Server 3 has 500 entries of term 2 where the others have term 4. The limit of 60 messages is generous,
+// but far below one for each entry.
 func TestConflictsSkipBackATermAtATime(t *testing.T) {
 	c := newCluster(t, 3)
 	right, wrong := []uint64{1}, []uint64{1}
@@ -123,6 +124,7 @@ func TestALateAppendDoesNotTruncateTheLog(t *testing.T) {
 	c.hold, c.held = nil, nil
 	c.Propose(1, "b", "c")
 	c.Tick(4)
+	// Server 2 has the leader's empty entry and the three commands, all of term 1.
 	require.Equal(t, []uint64{1, 1, 1, 1}, c.Terms(2))
 	c.deliver(late)
 	require.Equal(t, []uint64{1, 1, 1, 1}, c.Terms(2),
@@ -133,7 +135,7 @@ func TestLostAppendsAreRepairedByTheHeartbeat(t *testing.T) {
 	c := newCluster(t, 3)
 	c.Elect(1)
 	c.Isolate(3)
-	c.Fill(1, 1, 300)
+	c.Fill(1, 1, 300) // Propose the numbers 1 to 300 on server 1.
 	c.Heal()
 	c.Tick(3)
 	require.Equal(t, c.Terms(1), c.Terms(3))
@@ -149,19 +151,23 @@ func TestADeadFollowerIsNotFlooded(t *testing.T) {
 	s := c.Elect(1)
 	c.hold = func(m Message) bool { return m.To == 3 }
 	c.Fill(1, 1, 2000)
+	// Sending pauses at maxWindow unacknowledged entries, each of which went out in its own message. The limit
+	// allows two messages to spare.
 	require.LessOrEqual(t, len(c.held), maxWindow+2, "messages to a follower that does not answer")
 	for _, m := range c.held {
 		if a, ok := m.Body.(*AppendEntries); ok {
 			require.LessOrEqual(t, len(a.Entries), maxEntries)
 		}
 	}
-	require.EqualValues(t, 2001, s.commitIndex)
+	require.EqualValues(t, 2001, s.commitIndex) // The leader's empty entry comes before the commands.
 	c.Release()
 	c.Tick(4)
 	require.Equal(t, c.Terms(1), c.Terms(3))
 }
 
-// Replies can be reordered too, and a delayed reply must not undo a follower's progress.
+// Replies can be reordered too, and a delayed reply must not undo a follower's progress. Server 2 has
+// acknowledged four entries (the leader's empty entry and three commands), so its matchIndex must stay 4 and its
+// nextIndex 5.
 func TestMatchIndexOnlyGrows(t *testing.T) {
 	c := newCluster(t, 3)
 	s := c.Elect(1)
@@ -179,6 +185,7 @@ func TestMatchIndexOnlyGrows(t *testing.T) {
 // entry 1 rather than to index 0, and must then repair the follower's log.
 func TestNextIndexStaysAboveZero(t *testing.T) {
 	c := newCluster(t, 3)
+	// Servers 1 and 2 each have one entry of term 1, and the log of server 3 is empty.
 	c.Logs(1, 1)
 	c.Logs(2, 1)
 	s := c.Elect(1)
@@ -198,7 +205,7 @@ func TestNextIndexStaysAboveZero(t *testing.T) {
 // A reply from an earlier term says nothing about the current leader's log.
 func TestAReplyOfAnOldTermIsIgnored(t *testing.T) {
 	c := newCluster(t, 3)
-	c.Logs(2, 1, 1)
+	c.Logs(2, 1, 1) // Server 2 has two entries of term 1.
 	c.hold = func(m Message) bool { return m.Body.Kind() == KindAppendEntries }
 	s := c.Elect(2)
 	s.Step(Message{From: 1, To: 2, Term: s.currentTerm - 1, Body: &AppendEntriesReply{Success: true, MatchIndex: 2}})
@@ -210,6 +217,8 @@ func TestAReplyOfAnOldTermIsIgnored(t *testing.T) {
 // term 4. That does not commit it, because S5 can still win an election and replace it.
 func TestFigure8(t *testing.T) {
 	c := newCluster(t, 5)
+	// The arguments of Logs are a server and the terms of its entries. The letters (c) to (e) are the panels of
+	// the figure.
 	c.Logs(1, 1, 2)
 	c.Logs(2, 1, 2)
 	c.Logs(3, 1)
@@ -223,6 +232,7 @@ func TestFigure8(t *testing.T) {
 	c.Isolate(5)
 	s := c.Elect(1)
 	require.EqualValues(t, 4, s.currentTerm)
+	// Give S3 entry 2 without the entry of term 4, and then tell S1 that both S3 and S2 have entry 2.
 	c.Ask(Message{
 		From: 1,
 		To:   3,
@@ -260,7 +270,8 @@ func TestFigure8(t *testing.T) {
 	require.NotEqual(t, Leader, c.servers[5].role, "(e) S5 cannot win: its log is not up-to-date (§5.4.1)")
 }
 
-// The leader counts itself toward the majority only after its own write has finished.
+// The leader counts itself toward the majority only after its own write has finished (invariant P8 of Server).
+// Entry 1 is the leader's empty entry, "a" is entry 2, and "b" is entry 3.
 func TestTheLeaderCountsItselfWhenItHasSaved(t *testing.T) {
 	c := newCluster(t, 3)
 	s := c.Elect(1)
@@ -284,6 +295,7 @@ func TestEntriesAreAppliedOnceAcrossARestart(t *testing.T) {
 	c.Tick(2)
 	for _, id := range c.ids {
 		c.Restart(id)
+		// The three entries are the leader's empty entry, "a" and "b".
 		require.EqualValues(t, 3, c.servers[id].commitIndex, "what was applied was committed")
 	}
 	c.Elect(2)
@@ -294,7 +306,9 @@ func TestEntriesAreAppliedOnceAcrossARestart(t *testing.T) {
 	}
 }
 
-// The entries in a message must not change after it has been sent, even if the log is overwritten.
+// The entries in a message must not change after it has been sent, even if the log is overwritten. A message
+// shares its entries with the log, so the log must never overwrite an element of its array (invariant 1 of
+// raftLog).
 func TestSentEntriesDoNotChange(t *testing.T) {
 	c := newCluster(t, 3)
 	c.Elect(1)
@@ -311,13 +325,13 @@ func TestSentEntriesDoNotChange(t *testing.T) {
 	require.Equal(t, "new", string(c.servers[1].log.entries[1].Command))
 }
 
-// The appends to server 3 are delivered in reverse order, and each of them twice. Its log must still end up
-// the same as the leader's, without a flood of retries.
+// The 40 appends to server 3 are delivered in reverse order, and each of them twice. Its log must still end up
+// the same as the leader's. The limit of 600 messages is a loose one, which only rules out a flood of retries.
 func TestPipelinedAppendsArriveInAnyOrder(t *testing.T) {
 	c := newCluster(t, 3)
 	c.Elect(1)
 	c.hold = func(m Message) bool { return m.To == 3 }
-	c.Fill(1, 1, 40)
+	c.Fill(1, 1, 40) // Propose the numbers 1 to 40 on server 1.
 	for i, j := 0, len(c.held)-1; i < j; i, j = i+1, j-1 {
 		c.held[i], c.held[j] = c.held[j], c.held[i]
 	}

@@ -10,7 +10,7 @@ func TestAFollowerFarBehindGetsTheSnapshot(t *testing.T) {
 	c := newCluster(t, 3)
 	s := c.Elect(1)
 	c.Isolate(3)
-	c.Fill(1, 1, 50)
+	c.Fill(1, 1, 50) // Propose the numbers 1 to 50 on server 1.
 	require.NoError(t, s.Compact(40, []byte("the state after 40")))
 	c.Propose(1, "after")
 	require.EqualValues(t, 41, s.log.first())
@@ -27,7 +27,9 @@ func TestAFollowerFarBehindGetsTheSnapshot(t *testing.T) {
 	require.EqualValues(t, 52, c.servers[3].lastApplied, "the snapshot is on the follower's disk")
 }
 
-// A snapshot is large and slow to send, so it may arrive after the entries that it replaces.
+// A snapshot is large and slow to send, so it may arrive after the entries that it replaces. Server 2 has
+// committed four entries (the leader's empty entry and three commands) and compacted three of them, when it
+// receives a snapshot up to entry 2.
 func TestALateSnapshotChangesNothing(t *testing.T) {
 	c := newCluster(t, 3)
 	s := c.Elect(1)
@@ -91,11 +93,13 @@ func TestASnapshotReplacesALogThatConflicts(t *testing.T) {
 		"and the log continues after the snapshot")
 }
 
+// The first three snapshots for server 3 are held back and never delivered. Each time, its reply to the next
+// heartbeat shows that it is still behind, so the leader must send the snapshot again.
 func TestALostSnapshotIsSentAgain(t *testing.T) {
 	c := newCluster(t, 3)
 	s := c.Elect(1)
 	c.Isolate(3)
-	c.Fill(1, 1, 10)
+	c.Fill(1, 1, 10) // Propose the numbers 1 to 10 on server 1.
 	require.NoError(t, s.Compact(10, nil))
 	c.Heal()
 	lost := 0
@@ -111,6 +115,8 @@ func TestALostSnapshotIsSentAgain(t *testing.T) {
 	require.Equal(t, c.Terms(1), c.Terms(3), "the reply to the next heartbeat shows that it is missing")
 }
 
+// The leader has applied two entries, its empty entry and "a". It may therefore compact up to index 2, after
+// which the log begins at index 3.
 func TestOnlyAppliedEntriesAreCompacted(t *testing.T) {
 	c := newCluster(t, 3)
 	s := c.Elect(1)
@@ -123,12 +129,13 @@ func TestOnlyAppliedEntriesAreCompacted(t *testing.T) {
 	require.False(t, ok)
 }
 
-// The leader and the follower compact their logs independently, so an append can begin with entries that
-// the follower's snapshot already covers.
+// The leader and the follower compact their logs independently, so an append can begin with entries that the
+// follower's snapshot already covers. Server 2 has six entries (the leader's empty entry and five commands), and
+// its snapshot covers four. It must accept all six again, and also just the first two, without losing any.
 func TestAnAppendMayOverlapTheSnapshot(t *testing.T) {
 	c := newCluster(t, 3)
 	s := c.Elect(1)
-	c.Fill(1, 1, 5)
+	c.Fill(1, 1, 5) // Propose the numbers 1 to 5 on server 1.
 	c.Tick(2)
 	require.NoError(t, c.servers[2].Compact(4, nil))
 	all := s.log.entries

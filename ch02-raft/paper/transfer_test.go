@@ -6,6 +6,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// A transfer needs no ticks, because the chosen server campaigns immediately. Neither PreVote nor the leader's
+// lease may keep it from winning term 2.
 func TestLeadershipIsTransferred(t *testing.T) {
 	for _, change := range []func(*Config){func(*Config) {}, withPreVote, withLease} {
 		c := newCluster(t, 3, change)
@@ -40,6 +42,8 @@ func TestTheChosenServerIsBroughtUpToDateFirst(t *testing.T) {
 	require.EqualValues(t, 22, c.servers[3].log.last(), "20 commands and two empty entries (dissertation §3.10)")
 }
 
+// Server 3 is cut off, so the transfer cannot finish. The leader refuses proposals for one election timeout,
+// which is 10 ticks, and then gives up.
 func TestAFailedTransferIsAbandoned(t *testing.T) {
 	c := newCluster(t, 3)
 	s := c.Elect(1)

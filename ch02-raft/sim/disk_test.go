@@ -26,6 +26,7 @@ func describe(d *disk) string {
 // is the number of records that survive the crash, and the text is what the disk then holds. An entry is
 // written as index/term.
 func TestATornWriteLeavesAPrefix(t *testing.T) {
+	// The arguments of entries are the first index, the last index and the term.
 	save := Save{Snapshot: &Snapshot{Index: 2, Term: 1}, Entries: entries(4, 5, 2), State: &HardState{Term: 2}}
 	for keep, want := range []string{
 		"term 1 snapshot 0/t0: 1/t1 2/t1 3/t1 4/t1",
@@ -44,6 +45,9 @@ func TestATornWriteLeavesAPrefix(t *testing.T) {
 	}
 }
 
+// The disk holds the entries 1 to 4 of term 1, and then saves a snapshot. Later entries stay only if the log has
+// the snapshot's last entry, with the same term. In want, 3/t1 means index 3 of term 1, and the remaining
+// entries follow the colon.
 func TestASnapshotReplacesWhatItCovers(t *testing.T) {
 	for _, c := range []struct {
 		name string
@@ -60,6 +64,8 @@ func TestASnapshotReplacesWhatItCovers(t *testing.T) {
 	}
 }
 
+// The disk holds a snapshot up to entry 5, and the entries 6 and 7. It must refuse entry 9, which would leave a
+// gap. It must also refuse entries that overlap the snapshot, and an older snapshot.
 func TestADiskRefusesGaps(t *testing.T) {
 	d := disk{synced: Stored{Snapshot: Snapshot{Index: 5, Term: 1}, Entries: entries(6, 7, 1)}}
 	require.ErrorContains(t, d.write(Save{Entries: entries(9, 9, 1)}),
@@ -88,17 +94,19 @@ func TestASkippedSnapshotMayReappearLater(t *testing.T) {
 	d := disk{
 		synced:  Stored{Entries: entries(1, 4, 1)},
 		writing: []Ready{{Save: Save{Snapshot: &snap}}, {Save: Save{Entries: entries(5, 5, 1)}}},
-		own:     &scriptedDisk{{Entries: entries(1, 5, 1)}, {Snapshot: snap, Entries: entries(4, 5, 1)}},
+		// The script lists what the engine's disk holds after the first crash and after the second.
+		own: &scriptedDisk{{Entries: entries(1, 5, 1)}, {Snapshot: snap, Entries: entries(4, 5, 1)}},
 	}
-	_, err := d.crash(2)
+	_, err := d.crash(2) // Both pending records reach the disk.
 	require.NoError(t, err)
-	_, err = d.crash(0)
+	_, err = d.crash(0) // Nothing is pending this time.
 	require.NoError(t, err)
 	require.Equal(t, "term 0 snapshot 3/t1: 4/t1 5/t1", describe(&d))
 }
 
-// A server has taken the snapshot up to entry 2 twice, because the first one went missing in a crash. Its
-// disk may hold either one, but no other, and must still hold entry 3.
+// A server has taken the snapshot up to entry 2 twice, because the first one went missing in a crash (d.late
+// lists such snapshots). The method matches reports whether a disk may hold its first argument when want is
+// expected. The disk may hold either snapshot, but no other, and must still hold entry 3.
 func TestASnapshotIsMadeAgainAfterACrash(t *testing.T) {
 	first := Snapshot{Index: 2, Term: 1, State: []byte("first")}
 	second := Snapshot{Index: 2, Term: 1, State: []byte("second")}

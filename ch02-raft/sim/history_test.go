@@ -31,9 +31,10 @@ func unanswered(o Op, outcome Outcome) Op {
 	return o
 }
 
-// Each case is a history of requests for one key, and ok says whether it is linearizable. The two numbers of
-// a request are the times of its call and its response. Its last argument is the value that it read or
-// replaced, which is empty if the key did not exist.
+// Each case is a history of requests for one key, and ok says whether it is linearizable. For example,
+// put("2", 3, 4, "1") writes "2", is called at time 3, responds at time 4, and finds the value "1". An empty
+// value means that the key did not exist. A get has only the last three arguments, and a cas starts with the
+// value that it expects. A request that is unanswered has no response time and has found nothing.
 func TestLinearizable(t *testing.T) {
 	for _, c := range []struct {
 		name string
@@ -72,7 +73,9 @@ func TestLinearizable(t *testing.T) {
 	}
 }
 
-// The error lists the requests up to the first response that no order can explain.
+// The third request reads "1" after "2" has replaced it, so no order can explain its response. The error must
+// list the requests up to that one, and leave out the fourth. The numbers in a request are the times of its
+// call and its response.
 func TestLinearizableShowsTheOffendingResponse(t *testing.T) {
 	ops := history(put("1", 1, 2, ""), put("2", 3, 4, "1"), get(5, 6, "1"), get(7, 8, "2"))
 	require.EqualError(t, Linearizable(ops), "no order of the requests of key x explains their answers:\n"+
@@ -80,7 +83,8 @@ func TestLinearizableShowsTheOffendingResponse(t *testing.T) {
 }
 
 // A Command must survive being encoded as text and parsed again, even with empty values, which are written as
-// "-". ParseCommand must refuse malformed text.
+// "-". ParseCommand must refuse malformed text. The fields of a Command are the ID, the operation, the key,
+// the old value and the new value.
 func TestCommandsAreText(t *testing.T) {
 	for _, c := range []Command{
 		{1, "put", "a", "", "5"}, {2, "cas", "a", "5", "6"}, {3, "cas", "a", "", "6"},

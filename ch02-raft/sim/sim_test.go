@@ -15,6 +15,8 @@ func run(t *testing.T, engine Engine, c Case, options ...Option) Result {
 	return r
 }
 
+// The toy engine has no bugs here, so no run may violate an invariant. That proves something only if the runs
+// are eventful, so the test also counts their faults, snapshots, responses and elections.
 func TestACorrectEnginePasses(t *testing.T) {
 	var total Stats
 	for seed := range uint64(100) {
@@ -57,6 +59,8 @@ func TestACaseAlwaysGivesTheSameRun(t *testing.T) {
 	}
 }
 
+// Each change spoils a valid case, in which the election timeout is 10 ticks and DelayMin is positive. A case
+// may have at most 63 servers, and a clock drift of at most 50 percent.
 func TestACaseThatCannotBeRunIsRefused(t *testing.T) {
 	good := steady()
 	for name, change := range map[string]func(*Case){
@@ -94,6 +98,7 @@ func TestFramesShowARun(t *testing.T) {
 		cut = cut || len(f.Cuts) == 4
 		down = down || !f.Servers[2].Up && len(f.Servers[2].Log) > 0
 		for _, m := range f.Wire {
+			// "Feed" is the append message of the toy engine.
 			flying = flying || m.Kind == "Feed" && m.Due > m.Sent
 		}
 	}
@@ -101,15 +106,15 @@ func TestFramesShowARun(t *testing.T) {
 	require.True(t, cut && down && flying, "cuts %v, a server that is down %v, messages %v", cut, down, flying)
 	last := s.Frame()
 	require.True(t, last.Over)
-	require.Equal(t, "leader", last.Servers[0].Role)
+	require.Equal(t, "leader", last.Servers[0].Role) // In the toy engine, server 1 always leads.
 	require.NotEmpty(t, last.Servers[0].State)
 	require.Equal(t, run(t, toy{}, c).Hash, s.Hash())
 }
 
-// This is the example from the package comment. A server crashes during a write, so only part of the
-// write survives, and the reply is never sent.
+// A server crashes during a write, so only part of the write may survive, and the reply is never sent. The
+// crash event reports the last index on the disk in Last, and the number of lost records in Value.
 func TestACrashDuringAWriteSendsNoReply(t *testing.T) {
-	// Entry 1 is already on disk. The write has two more entries, of which keep survive the crash.
+	// Entry 1 is already on disk. The write has two more entries, and keep is how many of them survive.
 	for keep, last := range map[uint64]uint64{0: 1, 1: 2, 2: 3} {
 		c := Case{Engine: "toy", Nodes: 2, Seed: 1, Rates: Rates{
 			Ticks: 30, ElectionTicks: 10, HeartbeatTicks: 4, DelayMin: 100, DelayMax: 100,
@@ -159,6 +164,9 @@ func TestHandWrittenActions(t *testing.T) {
 	require.Greater(t, s.Stats().Ticks, int64(3*200+500)) // Three servers tick 200 times, and the jump adds 500.
 }
 
+// Each key is the expected text of an action, whose times are in microseconds. The meaning of Arg depends on
+// the kind: it is a bit mask of servers for a partition, a delay for a lag, and a factor for a slow disk. The
+// Arg of a crash is not printed. The last check prints the rates of the case that steady returns.
 func TestActionsAndRatesAsText(t *testing.T) {
 	for want, a := range map[string]Action{
 		"   20.000 ms crash S2 for 5.0 ms":         {At: 20_000, Kind: Crash, Node: 2, For: 5000, Arg: 77},
@@ -182,8 +190,9 @@ func TestActionsAndRatesAsText(t *testing.T) {
 		steady().Rates.String())
 }
 
-// The case has hundreds of actions on five servers, but one crash is enough to make this engine refuse
-// its disk. Shrink should remove the other actions.
+// This engine fails to restart once its disk holds a term, so a single crash is enough to show the bug. The
+// random case has hundreds of actions on five servers. Shrink must reduce it to at most two actions and two
+// servers, without network faults.
 func TestShrinkRemovesIrrelevantActions(t *testing.T) {
 	engine := toy{"refuses its disk"}
 	for seed := uint64(1); seed < 20; seed++ {
@@ -205,7 +214,8 @@ func TestShrinkRemovesIrrelevantActions(t *testing.T) {
 	}
 }
 
-// Without requests, only the engine and its messages allocate.
+// The simulator itself must not allocate when it delivers a tick. The case has no requests, and its timeouts
+// are so long that the engine sends no messages while the allocations are counted.
 func TestIdleTicksAllocateNothing(t *testing.T) {
 	c := Case{Engine: "toy", Nodes: 3, Seed: 1, Rates: Rates{
 		Ticks: 1 << 30, ElectionTicks: 1 << 20, HeartbeatTicks: 1 << 19, TimeoutTicks: 1,

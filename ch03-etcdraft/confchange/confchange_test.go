@@ -71,7 +71,8 @@ func ExampleChanger() {
 }
 
 // In each row, before lists the steps that build the cluster, separated by "|", and step must then fail with
-// the error want. In a step, v adds a voter, l adds a learner and r removes a member.
+// the error want. In a step, v1 adds voter 1, l1 makes node 1 a learner, and r1 removes it. A step that starts
+// with "joint" enters a joint configuration, and "leave" leaves it. A "joint" at the end of before is ignored.
 func TestChangesThatCannotBeMade(t *testing.T) {
 	for _, row := range []struct{ name, before, step, want string }{
 		{"two voters at once", "v1", "v2 v3", "changing several voters at once requires a joint configuration"},
@@ -116,6 +117,8 @@ func TestChangesThatChangeNothing(t *testing.T) {
 	require.Equal(t, "voters=(1)", config.String())
 }
 
+// Node 2 is added as a learner ("l2") when the log ends at index 100, so the leader starts probing there. The
+// learner catches up to index 120, and must still be there after its promotion to voter ("v2").
 func TestPromotionKeepsTheLearnersProgress(t *testing.T) {
 	c := newCluster(t, "v1", "l2")
 	require.Equal(t, "StateProbe match=0 next=100 learner", c.Tracker.Progress[2].String(),
@@ -128,6 +131,7 @@ func TestPromotionKeepsTheLearnersProgress(t *testing.T) {
 // A Changer must not modify its input, because raft also uses it to check whether a change is possible
 // before appending that change.
 func TestAChangerDoesNotModifyItsTracker(t *testing.T) {
+	// The last step enters a joint configuration, which adds voter 4 and makes voter 2 a learner.
 	c := newCluster(t, "v1", "v2", "l3", "joint v4 l2")
 	before := fmt.Sprint(c.Tracker.Config, c.Tracker.Progress)
 	_, _, err := c.LeaveJoint()

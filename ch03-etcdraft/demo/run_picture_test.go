@@ -11,8 +11,10 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// The picture has a frame for each Ready that passes through the node's channel readyc. Each expected line
-// shows the contents of that Ready, the proposals in the log by index, and the commit index.
+// In the scene, a leader commits the proposal "a", confirms the read r1 with heartbeats, and transfers
+// leadership to S2. The picture has a frame for each Ready that passes through the node's channel readyc. Each
+// expected line shows the contents of that Ready, the proposals in the log by index, and the commit index.
+// 3/t2 is the entry with index 3 and term 2.
 func TestTheDrawnReadiesMatchTheNodes(t *testing.T) {
 	var picture lang.Picture
 	require.NoError(t, playCalls(lang.Story{Out: io.Discard, Picture: &picture}))

@@ -14,7 +14,7 @@ import (
 func TestEachSceneHoldsAndPrintsTheSameTwice(t *testing.T) {
 	for _, scene := range Scenes {
 		if scene.Tool != nil {
-			continue
+			continue // Such a scene is a command with its own flags, and has no Play.
 		}
 		t.Run(scene.Name, func(t *testing.T) {
 			var first, second strings.Builder

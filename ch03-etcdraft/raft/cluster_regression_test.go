@@ -40,7 +40,8 @@ func TestRegression_R1_LateResponsesConfirmOnlyTheirOwnRound(t *testing.T) {
 }
 
 // Regression R4: a node must not campaign while it has a committed configuration change that it has not
-// applied. Neither a leadership transfer nor a pre-vote may bypass that check.
+// applied. Neither a leadership transfer nor a pre-vote may bypass that check. Here the change ("r3") removes
+// member 3, and member 2 must stay a follower.
 func TestRegression_R4_NoWayToCampaignOverAnUnappliedConfChange(t *testing.T) {
 	for name, attempt := range map[string]func(*cluster){
 		"transfer": func(c *cluster) {
@@ -58,7 +59,7 @@ func TestRegression_R4_NoWayToCampaignOverAnUnappliedConfChange(t *testing.T) {
 			c.handleReady()
 			c.deliver(ofType(pb.MsgAppResp))
 			m := c.members[1]
-			m.handle(m.rn.Ready(), rightOrder) // 1 knows that it is committed, and has applied it
+			m.handle(m.rn.Ready(), rightOrder) // Member 1 applies the committed change.
 			c.tick(1, 1)
 			require.Equal(t, "voters=(1 2)", c.raft(1).prs.Config.String())
 
@@ -71,8 +72,8 @@ func TestRegression_R4_NoWayToCampaignOverAnUnappliedConfChange(t *testing.T) {
 	}
 }
 
-// Regression R4: a node must not campaign after the change has been delivered in a Ready, as long as the
-// application has not finished applying that Ready.
+// Regression R4: a node must not campaign while it is still applying a configuration change. Member 2 has
+// received the removal of member 3 ("r3") in a Ready, but has not finished that Ready.
 func TestRegression_R4_NoCampaignOverAChangeThatIsBeingApplied(t *testing.T) {
 	c := newTestCluster(t, 3)
 	c.elect(1)
@@ -118,6 +119,8 @@ func TestRegression_R6_MembersFromASnapshotAreThoseOfTheLog(t *testing.T) {
 	c := newTestCluster(t, 5)
 	c.elect(1)
 	c.isolated[5] = true
+
+	// Members 2 and 5 become learners, and member 3 is removed. Member 5 finds out only from the snapshot.
 	for _, change := range []string{"l2", "r3", "l5"} {
 		c.change(1, change)
 		c.settle()
@@ -136,9 +139,9 @@ func TestRegression_R6_MembersFromASnapshotAreThoseOfTheLog(t *testing.T) {
 	require.Equal(t, StateFollower, c.node(5).BasicStatus().RaftState, "R6: a learner does not campaign")
 }
 
-// Regression R8: while an entry is being written, it is replaced and then put back. The replacement
-// never reaches the disk, because there is no other Ready before Advance. The index and term are
-// therefore enough to confirm a write.
+// Regression R8: the index and term are enough to confirm a write. While entry 2 of term 2 is being written,
+// one leader replaces it with an entry of term 3, and the next leader puts it back. The replacement never
+// reaches the disk, because there is no other Ready before Advance. A call ents(index, term) builds one entry.
 func TestRegression_R8_AnEntryThatComesBackIsTheOneOnDisk(t *testing.T) {
 	c := newTestCluster(t, 3)
 	m := c.members[2]

@@ -192,8 +192,8 @@ func TestThreeMembersReplicate(t *testing.T) {
 	}
 }
 
-// A leader that is cut off commits nothing. When it rejoins, the new leader replaces its entries
-// (Raft §5.3), which takes one rejection for the whole term instead of one for each entry.
+// A leader that is cut off commits nothing. When it rejoins, the new leader replaces its 50 uncommitted
+// entries (Raft §5.3). That may take a rejection or two, but not one for each entry.
 func TestAnIsolatedLeaderAcceptsTheNewLeadersLog(t *testing.T) {
 	c := newTestCluster(t, 3)
 	c.elect(1)
@@ -276,6 +276,8 @@ func TestAFailedTransferEndsAfterAnElectionTimeout(t *testing.T) {
 	c.propose(1, "continues")
 }
 
+// Members 4 and 5 start out knowing only the voters 1, 2 and 3. A single change then adds both as voters ("v4
+// v5") and removes members 2 and 3 ("r2 r3").
 func TestJointChangeReplacesTwoOfThree(t *testing.T) {
 	c := newTestCluster(t, 3)
 	c.elect(1)
@@ -354,7 +356,8 @@ func TestACutOffLeaderAnswersNoRead(t *testing.T) {
 	require.Empty(t, c.reads[1])
 }
 
-// The followers may answer while the leader's own disk is still writing.
+// Member 2 acknowledges an entry while the leader's own disk is still writing it. The leader must not count
+// itself toward the quorum until that write has finished.
 func TestALeaderCountsItselfOnceItsDiskHasTheEntry(t *testing.T) {
 	c := newTestCluster(t, 3)
 	c.elect(1)
@@ -386,8 +389,9 @@ func TestAMinorityConfirmsNoRead(t *testing.T) {
 	require.Empty(t, c.reads[1], "a quorum has to answer a round that began after the read arrived")
 }
 
-// A lease must expire before the followers that granted it would vote for another node. (In etcd, it may
-// last for up to two election timeouts.)
+// A lease must expire before the followers that granted it would vote for another node. (In etcd, it may last
+// for up to two election timeouts.) The election timeout is 10 ticks here, and the lease lasts for 6. The
+// bounds at the end leave some room around that length.
 func TestALeaseEndsBeforeAnotherNodeCanBeElected(t *testing.T) {
 	c := newTestCluster(t, 3, func(c *Config) { c.CheckQuorum, c.ReadOnlyOption = true, ReadOnlyLeaseBased })
 	c.tick(10, 1, 2, 3) // after a start, every node refuses votes for one election timeout
@@ -476,8 +480,8 @@ func TestPreVoteKeepsTheTerm(t *testing.T) {
 	}
 }
 
-// A follower that does not answer is sent one message, and the next one after it has answered a
-// heartbeat.
+// While the leader is probing a follower, it sends one append message and waits for the response, however many
+// proposals arrive.
 func TestAProbeIsOneMessageAtATime(t *testing.T) {
 	c := newTestCluster(t, 3)
 	c.elect(1)

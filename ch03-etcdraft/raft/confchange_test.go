@@ -12,8 +12,8 @@ import (
 // A change that could not be applied is refused before it reaches the log, and an empty entry takes its
 // place.
 func TestImpossibleConfChangesBecomeEmptyEntries(t *testing.T) {
-	// The first two changes would leave no voter. The empty change asks to leave a joint configuration, but
-	// there is none.
+	// Removing the only voter ("r1") or making it a learner ("l1") would leave no voter. The empty change asks
+	// to leave a joint configuration, but there is none. The leader is in term 2, and its log ends at index 2.
 	for _, change := range []string{"r1", "l1", ""} {
 		m := startMember(t)
 		require.NoError(t, m.rn.ProposeConfChange(changes(t, change)))
@@ -66,7 +66,7 @@ func TestEachConfChangeVersionHasItsEntryType(t *testing.T) {
 }
 
 // Raft normally replaces a second change with an empty entry while the first has not been applied. With
-// DisableConfChangeValidation, it appends the second change as it is.
+// DisableConfChangeValidation, it appends the second change as it is. Both changes add learner 2 ("l2").
 func TestAnApplicationCanValidateConfChangesItself(t *testing.T) {
 	for _, byItself := range []bool{false, true} {
 		m := startMember(t, func(c *Config) { c.DisableConfChangeValidation = byItself })
@@ -78,8 +78,9 @@ func TestAnApplicationCanValidateConfChangesItself(t *testing.T) {
 	}
 }
 
-// A learner may already have been promoted to voter by a change that it has not received. The others may
-// need its vote, and it can learn about the change only from the leader that they elect.
+// A learner may already have been promoted to voter by a change that it has not received. The others may need
+// its vote, and it can learn about the change only from the leader that they elect. Here member 3 becomes a
+// learner ("l3"), and is promoted again ("v3") while it is cut off.
 func TestALearnerVotes(t *testing.T) {
 	c := newTestCluster(t, 3)
 	c.elect(1)

@@ -11,6 +11,8 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
+// Each row has the result of a Describe function and the expected text. In that text, 2/t1 means index 2 and
+// term 1, and v2 is a change that adds voter 2. The context "r" of a read is printed as the byte 114.
 func TestDescribe(t *testing.T) {
 	cc, err := confChangeEntry(pb.ConfChange{Type: pb.ConfChangeAddNode, NodeID: 2})
 	require.NoError(t, err)
@@ -64,7 +66,8 @@ S1 → S2 MsgHeartbeat Term:1
 	require.Contains(t, DescribeEntry(pb.Entry{Type: pb.EntryConfChange, Data: []byte("\xff")}), "decode")
 }
 
-// The status has the same form as the expvar raft.status in etcd.
+// The status has the same form as the expvar raft.status in etcd. A new single member is bootstrapped with
+// entry 1 in term 1. It then wins term 2 and commits its empty entry at index 2.
 func TestStatusJSON(t *testing.T) {
 	m := startMember(t, func(c *Config) { c.ID = 0x8e9e05c52164694d })
 	require.Equal(t, `{"id":"8e9e05c52164694d","term":2,"vote":"8e9e05c52164694d","commit":2,`+

@@ -59,7 +59,7 @@ func TestFollowersCommitWhileTheLeaderWrites(t *testing.T) {
 	c := newTestCluster(t, 3)
 	c.elect(1)
 	c.propose(1, "a")
-	finish := c.write(1)
+	finish := c.write(1) // The leader starts a write, which lasts until finish is called.
 	c.propose(1, "b")
 	c.node(1).ReadIndex([]byte("read"))
 	c.tick(1, 1)
@@ -67,7 +67,7 @@ func TestFollowersCommitWhileTheLeaderWrites(t *testing.T) {
 	c.requireApplied(2, "a", "b")
 	c.requireApplied(3, "a", "b")
 	require.Len(t, c.reads[1], 1, "a read needs answers of the followers, not the leader's disk")
-	c.requireApplied(1)
+	c.requireApplied(1) // The leader has applied nothing.
 	finish()
 	c.settle()
 	c.requireApplied(1, "a", "b")
@@ -82,7 +82,7 @@ func TestAFollowerRespondsToHeartbeatsWhileWriting(t *testing.T) {
 	c.propose(1, "a")
 	c.handleMembers(1)
 	c.deliver(ofType(pb.MsgApp))
-	finish := c.write(2)
+	finish := c.write(2) // Member 2 starts a write, which lasts until finish is called.
 	c.node(1).ReadIndex([]byte("read"))
 	c.propose(1, "b")
 	for range 3 * c.raft(1).electionTimeout {
@@ -91,14 +91,15 @@ func TestAFollowerRespondsToHeartbeatsWhileWriting(t *testing.T) {
 	}
 	c.requireLeader(1)
 	require.Len(t, c.reads[1], 1)
-	c.requireApplied(1)
+	c.requireApplied(1) // The leader has applied nothing.
 	finish()
 	c.settle()
 	c.requireApplied(1, "a", "b")
 }
 
-// A single voter's vote for itself may not be on disk yet. After a crash, it could be elected again in
-// the same term and append entries that differ from those it had sent to its learners.
+// A single voter must send nothing to its learner ("l2") during a write, because its vote for itself may not
+// be on disk yet. After a crash, it could be elected again in the same term and append entries that differ
+// from those it had sent.
 func TestASingleVoterSendsNothingWhileItWrites(t *testing.T) {
 	c := newTestCluster(t, 1)
 	require.NoError(t, c.node(1).Campaign())
@@ -129,6 +130,9 @@ func TestAMembershipChangeWaitsForTheVoteThatCommitsIt(t *testing.T) {
 	require.NoError(t, m.rn.Campaign())
 	rd := m.rn.Ready()
 	require.Len(t, rd.CommittedEntries, 2, "the change and the first entry of the term")
+
+	// Apply only what the Planner allows before the Ready is saved. Its invariant P1 holds the change back, so
+	// node 1 has nobody to send messages to.
 	plan := new(Planner).Plan(rd)
 	m.apply(Ready{CommittedEntries: plan.ApplyNow})
 	c.propose(1, "a")
@@ -150,7 +154,7 @@ func TestALeaderWhoseDiskIsStuckStepsDown(t *testing.T) {
 		c := newTestCluster(t, 3, func(c *Config) { c.CheckQuorum = true })
 		c.elect(1)
 		c.propose(1, "a")
-		c.write(1)
+		c.write(1) // The leader starts a write that never finishes.
 		stuck := []uint64{1}
 		if row.others {
 			c.deliver(ofType(pb.MsgApp))
@@ -165,13 +169,16 @@ func TestALeaderWhoseDiskIsStuckStepsDown(t *testing.T) {
 				c.requireLeader(1)
 			}
 		}
+
+		// A leader that has stepped down must remain a follower, although its clock keeps ticking.
 		require.Equal(t, row.role, c.node(1).BasicStatus().RaftState,
 			"a member whose disk is stuck does not campaign; %s", row.name)
 	}
 }
 
-// The member with the longest log may be down. A leader that waited for it to take over would refuse all
-// proposals in the meantime.
+// The leader's write never finishes, so it must transfer leadership. All followers have the same log, and the
+// tie would go to member 5, which is down. The leader must choose another member, because it refuses all
+// proposals while it waits for a transfer.
 func TestALeaderWhoseDiskIsStuckTransfersToAnActiveMember(t *testing.T) {
 	c := newTestCluster(t, 5, func(c *Config) { c.CheckQuorum = true })
 	c.elect(1)
@@ -243,8 +250,10 @@ func (c *cluster) ticksToNextTerm(id uint64) (ticks int) {
 	return ticks
 }
 
-// Vote requests and votes are sent only after the disk has saved them. If that was slow on this node, it
-// may be just as slow on the others, so the node allows more time for the election.
+// Vote requests and votes are sent only after the disk has saved them. If that was slow on this node, it may
+// be just as slow on the others, so the node allows more time for the election. Here the write takes 100
+// election timeouts, during which the node must not start another election. Its timeout then has the maximum
+// length, which is five times the normal one.
 func TestTheElectionTimeoutGrowsWhenVotesAreSlow(t *testing.T) {
 	for _, id := range []uint64{1, 2} { // the candidate, a voter
 		c := newTestCluster(t, 3)

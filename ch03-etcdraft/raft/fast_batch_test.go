@@ -95,7 +95,8 @@ func (b *batcher) makeBusy() {
 }
 
 // An idle leader sends each proposal immediately, in a message of its own. After a large batch, the leader
-// counts as busy and holds proposals back. After busyBatches small batches, it is idle again.
+// counts as busy and holds proposals back. After busyBatches small batches, it is idle again. b.propose(n,
+// size) makes n proposals of size bytes. takeSent returns the number of entries in each new message to node 2.
 func TestProposalsWaitOnlyWhileTheLeaderIsBusy(t *testing.T) {
 	inBatcher(t, func(b *batcher) {
 		b.propose(3, 1)
@@ -112,8 +113,9 @@ func TestProposalsWaitOnlyWhileTheLeaderIsBusy(t *testing.T) {
 	})
 }
 
-// The previous batch ends at index 12. Two local proposals and a forwarded one are held back until node 2
-// acknowledges that index, and are then sent in one message.
+// makeBusy appends a batch that ends at index 12. Two local proposals and a forwarded one are held back until
+// node 2 acknowledges that index, and are then sent in one message. takeSent returns the number of entries in
+// each new message to node 2.
 func TestABatchWaitsUntilTheLastOneIsCommitted(t *testing.T) {
 	inBatcher(t, func(b *batcher) {
 		b.makeBusy()
@@ -125,8 +127,9 @@ func TestABatchWaitsUntilTheLastOneIsCommitted(t *testing.T) {
 	})
 }
 
-// The previous batch, entries 5 to 12, is committed with the help of node 2. Node 3 lacks only that batch, so
-// the leader holds the next one back until node 3 has acknowledged index 12 as well.
+// The previous batch, entries 5 to 12, is committed with the help of node 2. Node 3 has acknowledged index 4,
+// so it lacks only that batch. The leader therefore holds two new proposals back until node 3 has acknowledged
+// index 12 as well. takeSent returns the number of entries in each new message to node 2.
 func TestABatchWaitsForAMemberThatKeepsUp(t *testing.T) {
 	inBatcher(t, func(b *batcher) {
 		b.makeBusy()
@@ -140,7 +143,8 @@ func TestABatchWaitsForAMemberThatKeepsUp(t *testing.T) {
 }
 
 // No follower responds. A batch must still be sent MaxBatchDelay after its first proposal, and a second
-// proposal must not restart that timer.
+// proposal must not restart that timer. b.propose(n, size) makes n proposals of size bytes. takeSent returns
+// the number of entries in each new message to node 2.
 func TestABatchWaitsOnlyForItsDelay(t *testing.T) {
 	inBatcher(t, func(b *batcher) {
 		b.makeBusy()
@@ -156,7 +160,8 @@ func TestABatchWaitsOnlyForItsDelay(t *testing.T) {
 }
 
 // Nodes 2 and 3 become learners, which leaves the leader as the only voter. Although it is busy, it must send
-// each proposal immediately.
+// each of two proposals immediately, without waiting for a learner to acknowledge the previous batch. takeSent
+// returns the number of entries in each new message to node 2.
 func TestASingleVoterDoesNotWait(t *testing.T) {
 	inBatcher(t, func(b *batcher) {
 		for _, id := range []uint64{2, 3} {
@@ -178,8 +183,9 @@ func TestAFullBatchDoesNotWait(t *testing.T) {
 	})
 }
 
-// Two proposals are waiting in a batch when a third one arrives that is bound to the past term 1. The third
-// is dropped, and the first two are sent.
+// Two proposals are waiting in a batch when a third one arrives that is bound to the past term 1. The third is
+// dropped. The first two are sent in one message, because proposals reach raft in the order of their arrival.
+// takeSent returns the number of entries in each new message to node 2.
 func TestARefusedProposalDoesNotFailItsBatch(t *testing.T) {
 	inBatcher(t, func(b *batcher) {
 		b.makeBusy()
@@ -190,7 +196,8 @@ func TestARefusedProposalDoesNotFailItsBatch(t *testing.T) {
 }
 
 // Three proposals are waiting in a batch when a heartbeat from term 3 makes node 1 a follower of node 2. Node
-// 1 must forward all three in one message.
+// 1 must forward all three in one message. takeSent returns the number of entries in each new message to node
+// 2.
 func TestAFollowerForwardsABatchInOneMessage(t *testing.T) {
 	inBatcher(t, func(b *batcher) {
 		b.makeBusy()
@@ -214,7 +221,8 @@ func TestEveryProposalInADroppedBatchGetsTheError(t *testing.T) {
 }
 
 // Batching does not change which proposals fit below MaxUncommittedEntriesSize. With a limit of 100 bytes,
-// only the proposal of 200 bytes is dropped.
+// only the proposal of 200 bytes is dropped. The result must be the same whether 0 or 10 bytes are already
+// uncommitted.
 func TestEachProposalOfABatchIsCheckedSeparately(t *testing.T) {
 	for _, uncommitted := range []int{0, 10} {
 		inLimitedBatcher(t, 100, func(b *batcher) {
@@ -234,8 +242,9 @@ func TestEachProposalOfABatchIsCheckedSeparately(t *testing.T) {
 	}
 }
 
-// A follower forwards the proposals of several clients in one message. Here 50 of the allowed 100 bytes are
-// in use, so the leader must drop the proposal of 60 bytes and still accept the small one.
+// A follower forwards the proposals of several clients in one message. Here 50 of the allowed 100 bytes are in
+// use, so the leader must drop the proposal of 60 bytes and still accept the small one. b.propose(n, size)
+// makes n proposals of size bytes. takeSent returns the number of entries in each new message to node 2.
 func TestEachForwardedProposalIsCheckedSeparately(t *testing.T) {
 	inLimitedBatcher(t, 100, func(b *batcher) {
 		b.propose(1, 50)

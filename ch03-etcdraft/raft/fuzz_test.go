@@ -24,9 +24,9 @@ func FuzzMessages(f *testing.F) {
 	f.Fuzz(func(t *testing.T, seed uint64, script []byte) { handleRandomMessages(t, seed, script) })
 }
 
-// This test runs the check of FuzzMessages on 600 random scripts. The only panic allowed is a *Contradiction,
-// which means that the leader has contradicted the node's log. Some runs must end that way, but not nearly
-// all.
+// This test runs the check of FuzzMessages on 600 random scripts. A node may panic only with a *Contradiction,
+// which has two causes: the leader contradicts a committed entry, or its commit index is beyond the node's
+// log. Some runs must end that way, but not nearly all.
 func TestNoMessageMakesANodePanic(t *testing.T) {
 	contradictions := 0
 	for seed := range uint64(600) {

@@ -224,6 +224,8 @@ func TestNodeKeepsMessagesUntilTheirReadyIsTaken(t *testing.T) {
 	require.Len(t, (<-n.Ready()).Messages, 2, "offered is not taken")
 }
 
+// A read must be given the commit index, which is 3. The log holds the entry that added the node, the leader's
+// empty entry, and "a".
 func TestNodeReadIndex(t *testing.T) {
 	inBubble(t, func(t *testing.T, s *server) {
 		require.NoError(t, s.Propose(t.Context(), []byte("a")))

@@ -16,6 +16,9 @@ func halfStored(maxBytes uint64) *raftLog {
 	return l
 }
 
+// The log has a snapshot at index 3, stored entries 4 and 5 of term 1, and unstable entries 6 and 7 of term 2.
+// Each row asks for the entries in [lo, hi), up to max bytes. The function ents takes the first index and then
+// the term of each entry.
 func TestRaftLogJoinsStorageAndUnstable(t *testing.T) {
 	l := halfStored(noLimit)
 	size := uint64(ents(4, 1)[0].Size())
@@ -46,7 +49,8 @@ func TestRaftLogJoinsStorageAndUnstable(t *testing.T) {
 		"entries [6, 9) requested from a log that holds [4, 7]")
 }
 
-// If a stored entry does not fit into the limit, no unstable entry may follow, however small.
+// If a stored entry does not fit into the limit, no unstable entry may follow, however small. Here the limit
+// is 50 bytes. Entries 4 and 5 are stored, and only entry 5 is large. Entries 6 and 7 are unstable.
 func TestRaftLogLimitLeavesNoGap(t *testing.T) {
 	stored := ents(4, 1, 1)
 	stored[1].Data = make([]byte, 100)
@@ -56,6 +60,7 @@ func TestRaftLogLimitLeavesNoGap(t *testing.T) {
 	require.Equal(t, ents(4, 1), l.nextEnts(), "5 does not fit, so 6 must wait too")
 }
 
+// The log has a snapshot at index 3 of term 1, stored entries 4 and 5, and unstable entries 6 and 7.
 func TestRaftLogTerm(t *testing.T) {
 	l := halfStored(noLimit)
 
@@ -70,7 +75,9 @@ func TestRaftLogTerm(t *testing.T) {
 }
 
 // nextEnts returns the entries that are committed but not applied. The log panics on an attempt to commit
-// beyond its end, to apply backward or beyond the commit index, or to replace a committed entry.
+// beyond its end, to apply backward or beyond the commit index, or to replace a committed entry. The log has a
+// snapshot at index 3, stored entries 4 and 5 of term 1, and unstable entries 6 and 7 of term 2. The function
+// ents takes the first index and then the term of each entry.
 func TestRaftLogTracksCommittedAndApplied(t *testing.T) {
 	l := halfStored(noLimit)
 	require.EqualValues(t, 3, l.applied, "the entries in the snapshot were applied")
@@ -86,10 +93,12 @@ func TestRaftLogTracksCommittedAndApplied(t *testing.T) {
 		"tocommit(8) is out of range [lastIndex(7)]. Was the raft log corrupted, truncated, or lost?")
 	requirePanicHas(t, func() { l.appliedTo(4) }, "applied index 4 must be between 5 and commit index 6")
 	requirePanicHas(t, func() { l.appliedTo(7) }, "applied index 7 must be between")
-	requirePanicHas(t, func() { l.append(ents(6, 3)) }, "invariant 2")
+	requirePanicHas(t, func() { l.append(ents(6, 3)) }, "invariant 2") // Entry 6 is committed.
 	require.NotPanics(t, func() { l.append(ents(7, 3)) }, "7 was not committed")
 }
 
+// The log has entries 4 to 7, all of the same size. The limit is one byte more than that size, so nextEnts
+// must return them one at a time.
 func TestRaftLogPaginatesCommittedEntries(t *testing.T) {
 	size := uint64(ents(4, 1)[0].Size())
 	l := halfStored(size + 1)

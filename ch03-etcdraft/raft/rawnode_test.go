@@ -58,7 +58,8 @@ func TestNodeWithoutClusterNeverCampaigns(t *testing.T) {
 	require.False(t, rn.HasReady())
 }
 
-// A learner never campaigns, however many ticks pass.
+// Node 1 is a learner, and node 2 is the only voter. Neither an election timeout nor a call to Campaign may
+// make node 1 a candidate.
 func TestLearnerNeverCampaigns(t *testing.T) {
 	s := storageOf(3, 1, []uint64{2}, nil)
 	s.snapshot.Metadata.ConfState.Learners = []uint64{1}
@@ -80,6 +81,7 @@ func TestReadyMustBeAdvanced(t *testing.T) {
 	requirePanicHas(t, func() { m.rn.Advance(rd) }, "invariant N1")
 }
 
+// The proposal becomes entry 3. The application calls Advance without storing that entry, which must panic.
 func TestAdvanceChecksThatEntriesAreStored(t *testing.T) {
 	m := startMember(t)
 	m.propose("a")
@@ -101,8 +103,8 @@ func TestTickQuiesced(t *testing.T) {
 	require.Equal(t, StateLeader, m.rn.BasicStatus().RaftState, "quiesced ticks count")
 }
 
-// A removed member, or a member of another cluster, may send vote requests with a high term. With
-// CheckQuorum, a leader ignores them.
+// A removed member, or a member of another cluster, may send vote requests with a high term. With CheckQuorum,
+// a leader ignores them. It stays in term 2, in which it was elected.
 func TestNonMembersCannotDeposeALeaderWithCheckQuorum(t *testing.T) {
 	for _, typ := range []pb.MessageType{pb.MsgVote, pb.MsgPreVote} {
 		m := startMember(t, func(c *Config) { c.CheckQuorum = true })
@@ -205,6 +207,8 @@ func TestNewTermForgetsTheVote(t *testing.T) {
 	require.Equal(t, None, r.Vote)
 }
 
+// A Ready needs an fsync if it has a new term, a new vote or new entries. In each row, st is the new HardState
+// and n is the number of new entries.
 func TestMustSync(t *testing.T) {
 	prev := pb.HardState{Term: 1, Vote: 1, Commit: 1}
 	for _, row := range []struct {
@@ -223,7 +227,9 @@ func TestMustSync(t *testing.T) {
 	}
 }
 
-// The test breaks each invariant that the method check asserts, and expects a panic.
+// The comment on the raft type lists the invariants I1 to I7, and raft.check asserts all but I5. Each row
+// breaks one of them in a leader of term 2 that has committed and applied its two entries, and expects a
+// panic.
 func TestInvariantsAreAsserted(t *testing.T) {
 	for name, row := range map[string]struct {
 		corrupt func(*raft)
@@ -233,10 +239,13 @@ func TestInvariantsAreAsserted(t *testing.T) {
 			func(r *raft) { r.raftLog.committed = 99 },
 			"broken invariant I1: applied 2 ≤ committed 99 ≤ last index 2",
 		},
+		// The term goes back.
 		"I2": {func(r *raft) { r.Term = 1 }, "broken invariant I2"},
 		"I3": {func(r *raft) { r.Vote = 7 }, "broken invariant I3: vote of term 2 changed from 1 to 7"},
 		"I4": {func(r *raft) { r.lead = 7 }, "broken invariant I4: StateLeader of term 2 believes that 7 leads"},
+		// A configuration change is pending beyond the end of the log.
 		"I6": {func(r *raft) { r.pendingConfIndex = 99 }, "broken invariant I6"},
+		// A candidate's commit index has changed since the last check.
 		"I7": {func(r *raft) {
 			r.state, r.lead, r.checked.state, r.checked.committed = StateCandidate, None, StateCandidate, 1
 		}, "broken invariant I7"},
@@ -268,6 +277,8 @@ func TestAdvanceIgnoresItsArgument(t *testing.T) {
 	}
 	for _, id := range c.ids() {
 		c.requireApplied(id, "a", "b")
+
+		// Entries 3 and 4 are "a" and "b". They follow the initial snapshot and the leader's empty entry.
 		require.EqualValues(t, 4, c.raft(id).raftLog.applied, "handed out: member %d", id)
 	}
 }

@@ -40,8 +40,9 @@ func TestRegression_S2_CommittedEntriesCanBePersistedFirst(t *testing.T) {
 	}
 }
 
-// Regression S2: the application handles a Ready in the right order and crashes after each part in turn.
-// No acknowledged proposal may be lost.
+// Regression S2: no acknowledged proposal may be lost, wherever a crash interrupts the handling of a Ready.
+// rightOrder lists the parts of that work: save the snapshot, the entries and the HardState, apply and
+// respond, and call Advance.
 func TestRegression_S2_CrashAfterEachPart(t *testing.T) {
 	for n := range len(rightOrder) + 1 {
 		t.Run(fmt.Sprintf("after %d parts", n), func(t *testing.T) {
@@ -62,8 +63,8 @@ func TestRegression_S2_CrashAfterEachPart(t *testing.T) {
 	}
 }
 
-// If the parts are done in the wrong order, the same crash loses an acknowledged proposal. That is why
-// the package comment insists on the order, and it shows that the test above can fail.
+// An application that responds to a proposal before saving it loses an acknowledged write in a crash. That is
+// why the package comment insists on saving first. The test also shows that m.lost can detect such a loss.
 func TestRegression_S2_AnsweringFirstLosesWrites(t *testing.T) {
 	m := startMember(t)
 	m.propose("a")
@@ -77,8 +78,8 @@ func TestRegression_S2_AnsweringFirstLosesWrites(t *testing.T) {
 		m.lost(), DescribeEntries(m.disk.ents))
 }
 
-// Regression S13: HardState was saved before the snapshot that its commit index covers. A crash
-// between them left a commit index beyond the log.
+// Regression S13: HardState was saved before the snapshot that its commit index covers. A crash between them
+// left a commit index beyond the log. The member starts with a log that ends at index 2.
 func TestRegression_S13_SnapshotAndEntriesBeforeHardState(t *testing.T) {
 	leaderSendsSnapshot := func(m *member) {
 		m.rn.raft.becomeFollower(m.rn.raft.Term, None)
@@ -87,6 +88,8 @@ func TestRegression_S13_SnapshotAndEntriesBeforeHardState(t *testing.T) {
 		}})
 	}
 	t.Run("right order", func(t *testing.T) {
+		// Crash after the first n parts of handling the Ready. The first three parts save the snapshot, the
+		// entries and the HardState.
 		for n := range len(rightOrder) + 1 {
 			m := startMember(t)
 			leaderSendsSnapshot(m)
@@ -126,6 +129,8 @@ func TestCrashBetweenEntriesAndHardState(t *testing.T) {
 	m.settle()
 	m.elect()
 	require.Equal(t, []string{"a"}, m.applied)
+
+	// The HardState went back to term 1, so the new election is for term 2 again.
 	require.EqualValues(t, 2, m.rn.BasicStatus().Term)
 }
 
@@ -146,13 +151,14 @@ func TestRegression_R3_ReadWaitsForACommitInTheLeadersTerm(t *testing.T) {
 	require.Empty(t, r.readStates,
 		"R3: the commit index %d may be older than an acknowledged write", r.raftLog.committed)
 
+	// The acknowledged write is entry 3, and the new leader's empty entry is entry 4.
 	r.maybeCommit()
 	require.Equal(t, []ReadState{{Index: 4, RequestCtx: []byte("early")}}, m.rn.Ready().ReadStates,
 		"the read is answered once the empty entry is committed")
 }
 
-// Regression R3, tested through the public API: a single voter answers reads as soon as it is the
-// leader.
+// Regression R3: a new leader must not answer reads until it has committed an entry of its own term. A single
+// voter commits that entry, at index 2, as soon as it is elected, so its reads do not have to wait.
 func TestRegression_R3_SingleVoterAnswersImmediately(t *testing.T) {
 	m := startMember(t)
 	m.rn.ReadIndex([]byte("r1"))

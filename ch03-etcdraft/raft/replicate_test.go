@@ -24,6 +24,8 @@ func TestEveryMemberLearnsOfACommitWithoutATick(t *testing.T) {
 	for _, window := range []int{1, 2, 256} {
 		c := newTestCluster(t, 3, func(c *Config) { c.MaxInflightMsgs = window })
 		c.elect(1)
+
+		// All three members know that the leader's empty entry, at index 2, is committed.
 		require.Equal(t, []uint64{2, 2, 2}, c.committed(), "commit news: after an election, window %d", window)
 		for index := uint64(3); index < 10; index++ {
 			c.propose(1, "a")
@@ -49,9 +51,10 @@ func TestAnUnreachableMemberLearnsOfACommitAfterItsFirstResponse(t *testing.T) {
 	require.Equal(t, []uint64{5, 5, 5}, c.committed())
 }
 
-// A message that carries nothing new still costs a packet and a response, so the leader sends no such
-// messages other than heartbeats. The test tries this with several configuration changes, and counts the
-// append messages without entries.
+// A message that carries nothing new still costs a packet and a response, so the leader sends no such messages
+// other than heartbeats. The test counts the append messages without entries after a configuration change. The
+// changes update a member (u), add a learner (l), remove a member (r) or add a voter (v). Member 4 is never
+// started, so messages to it are not counted.
 func TestAMemberIsSentEachCommitIndexOnce(t *testing.T) {
 	for _, change := range []string{"u2", "l4", "r3", "v4 r3"} {
 		c := newTestCluster(t, 3)
@@ -140,6 +143,8 @@ func TestALeaderContinuesWhileItsSnapshotIsNotReady(t *testing.T) {
 	c.raft(1).raftLog.storage = slowSnapshots{leader.store}
 	c.network = toThree
 	c.settle()
+
+	// The proposals are entries 3 to 6. Member 3 still has the commit index from before them.
 	require.Equal(t, []uint64{6, 6, 2}, c.committed())
 
 	c.raft(1).raftLog.storage = leader.store

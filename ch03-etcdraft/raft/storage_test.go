@@ -17,6 +17,8 @@ func threeToFive(t *testing.T) *MemoryStorage {
 	return s
 }
 
+// The storage had entries 1 to 5, each with a term equal to its index, and is compacted at 3. Entry 3 remains
+// as a dummy entry, which does not count as part of the log.
 func TestMemoryStorageWorkedExample(t *testing.T) {
 	s := threeToFive(t)
 	first, _ := s.FirstIndex()
@@ -26,6 +28,7 @@ func TestMemoryStorageWorkedExample(t *testing.T) {
 	require.Equal(t, pb.Entry{Index: 3, Term: 3}, s.ents[0], "the dummy keeps index and term, and has no data")
 }
 
+// The storage had entries 1 to 5, each with a term equal to its index, and is compacted at 3.
 func TestMemoryStorageTerm(t *testing.T) {
 	s := threeToFive(t)
 	for _, row := range []struct {
@@ -43,6 +46,9 @@ func TestMemoryStorageTerm(t *testing.T) {
 	}
 }
 
+// The storage holds entries 4 to 6, each with a term equal to its index, after a dummy entry at index 3. Each
+// row asks for the entries in [lo, hi), up to max bytes. The function ents takes the first index and then the
+// term of each entry.
 func TestMemoryStorageEntries(t *testing.T) {
 	s := threeToFive(t)
 	require.NoError(t, s.Append(ents(6, 6)))
@@ -124,7 +130,7 @@ func TestMemoryStorageAppend(t *testing.T) {
 // log. Both refuse a snapshot that is not newer than the current one.
 func TestMemoryStorageSnapshots(t *testing.T) {
 	s := NewMemoryStorage()
-	require.NoError(t, s.Append(ents(1, 1, 2, 3, 4, 5)))
+	require.NoError(t, s.Append(ents(1, 1, 2, 3, 4, 5))) // These are entries 1 to 5, of terms 1 to 5.
 	cs := &pb.ConfState{Voters: []uint64{1}}
 
 	snap, err := s.CreateSnapshot(4, cs, []byte("state"))

@@ -8,7 +8,9 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// This is the worked example from the comment on unstable.
+// The application is handed entries 6 to 8 to write, and entry 9 arrives in the meantime. Once the write is
+// confirmed, only entry 9 is unstable. The function ents takes the first index and then the term of each
+// entry.
 func TestUnstableWorkedExample(t *testing.T) {
 	u := newUnstable(6, DiscardLogger())
 	u.truncateAndAppend(ents(6, 1, 1, 1))
@@ -23,7 +25,8 @@ func TestUnstableWorkedExample(t *testing.T) {
 }
 
 // Each row appends ents to the unstable entries 5 to 7 of term 1. The new entries replace everything from
-// their first index on. An append that would leave a gap panics.
+// their first index on. An append that would leave a gap panics. The function ents takes the first index and
+// then the term of each entry.
 func TestUnstableReplacesFromTheFirstIndexOn(t *testing.T) {
 	for _, row := range []struct {
 		name       string

@@ -8,7 +8,8 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// This test follows the steps of a PUT as the package comment describes them.
+// A PUT is neither applied nor answered until two of the three members have its entry on disk. The response
+// holds the key's previous value, which is empty for the first PUT.
 func TestPutIsAnsweredAfterCommitAndApply(t *testing.T) {
 	c := newCluster(t, 1, 1, 2, 3)
 	leader := c.members[1]
@@ -28,6 +29,8 @@ func TestPutIsAnsweredAfterCommitAndApply(t *testing.T) {
 	put.requireValue(t, "raft", "a PUT returns the previous value")
 }
 
+// Member 1 leads, but the PUT goes to member 2 and the GET to member 3. A PUT returns the key's previous
+// value, which is empty here.
 func TestAnyMemberAcceptsRequests(t *testing.T) {
 	c := newCluster(t, 1, 1, 2, 3)
 	c.members[1].elect()
@@ -55,6 +58,7 @@ func TestCompareAndSwap(t *testing.T) {
 	m.getKey("a").requireValue(t, "2", "swapped")
 }
 
+// Keys and values need not be valid UTF-8. The PUT returns an empty value because the key is new.
 func TestKeysAndValuesAreBytes(t *testing.T) {
 	c := newCluster(t, 1, 1)
 	m := c.members[1]
@@ -97,7 +101,8 @@ func TestRequestsTimeOut(t *testing.T) {
 	require.Equal(t, noReads, m.reads)
 }
 
-// A leader that was deposed may not know it yet. Its own store may have old values.
+// A leader that was deposed may not know it yet, and its own store may have old values. It must hold a read
+// back until it is reconnected and can ask the new leader. Each PUT returns the key's previous value.
 func TestADeposedLeaderAnswersNoReads(t *testing.T) {
 	c := newCluster(t, 1, 1, 2, 3)
 	old := c.members[1]
@@ -267,7 +272,9 @@ func TestMixedUpAddressesAreReported(t *testing.T) {
 		"mixed up")
 }
 
-// Invariant N3: a member does not acknowledge what it could not write.
+// A member does not acknowledge what it could not write (invariant N3 of raftNode). The next write fails on
+// both the leader and a follower. The leader may send its append messages, which go out before its write, but
+// must not respond to the client. The follower must send nothing.
 func TestAMemberWhoseDiskFailsSendsNothing(t *testing.T) {
 	c := newCluster(t, 1, 1, 2, 3)
 	leader, follower := c.members[1], c.members[2]

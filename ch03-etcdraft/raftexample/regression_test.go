@@ -20,6 +20,8 @@ func TestRegression_R1_ALateResponseToAnEarlierRequestIsIgnored(t *testing.T) {
 	c.deliverAll()
 	leader.tickTimes(1) // 3 receives the commit index
 	c.deliverAll()
+
+	// A PUT returns the key's previous value.
 	put.requireValue(t, "", "committed")
 
 	early := follower.getKey("a")
@@ -46,6 +48,8 @@ func TestRegression_R1_ALateResponseToAnEarlierRequestIsIgnored(t *testing.T) {
 		leader.tickTimes(1)
 	}
 	second.requireValue(t, "new", "R1: the second request was answered")
+
+	// The first response was ignored, so the early read has also waited for the second one.
 	early.requireValue(t, "new", "the second request is for this read, too")
 }
 
@@ -181,6 +185,8 @@ func TestEntriesThatASnapshotReplacedStayGone(t *testing.T) {
 	require.NoError(t, disk.SaveSnapshot(snapshot))
 	saved, err := disk.Load()
 	require.NoError(t, err)
+
+	// Load ignores a snapshot until a saved commit index has reached it.
 	require.Len(t, saved.Entries, 4, "the snapshot does not count yet")
 
 	require.NoError(t, disk.Save(pb.HardState{Term: 5, Commit: 3}, nil))

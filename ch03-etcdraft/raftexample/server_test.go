@@ -209,6 +209,9 @@ func TestHTTPStatusSaysWhetherAWriteMayHaveHappened(t *testing.T) {
 		s.network.setCut(lead, true)
 		s.requireHTTP(504, "may", lead, "PUT", "/kv/a", "1")
 		s.requireHTTP(503, "nothing was done", lead, "PUT", "/kv/a", "1") // it has stepped down in the meantime
+
+		// A stopped member also responds with 504, which is the status for any error without a more specific
+		// one.
 		s.servers[lead].Stop()
 		s.requireHTTP(504, "stopped", lead, "GET", "/kv/a", "")
 	})

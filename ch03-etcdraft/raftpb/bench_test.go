@@ -19,7 +19,8 @@ func batch() raftpb.Message {
 	return m
 }
 
-// Every message and every entry is encoded, so this must not allocate.
+// Encoding happens for every message and every entry, so it must not allocate. Nor may computing the size of a
+// message, or decoding an entry without copying its data.
 func TestWritingAllocatesNothing(t *testing.T) {
 	m := batch()
 	buffer := make([]byte, 0, m.Size())

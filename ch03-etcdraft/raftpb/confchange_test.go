@@ -93,6 +93,7 @@ func TestMarshalConfChangeKeepsTheVersion(t *testing.T) {
 	require.Empty(t, data)
 }
 
+// A known value prints as its name, and an unknown one as its number. The last known MessageType is 23.
 func TestUnknownEnumValuesPrintAsNumbers(t *testing.T) {
 	require.Equal(t, "MsgApp", raftpb.MsgApp.String())
 	require.Equal(t, "MsgPreVoteResp", raftpb.MsgPreVoteResp.String())

@@ -12,7 +12,9 @@ import (
 
 const recordedPath = "testdata/etcd-3.4.23.txt"
 
-// Bytes that a real server has written are decoded correctly, and encoded again to the same bytes.
+// Bytes that etcd 3.4.23 has written must be decoded correctly, and CheckBytes checks that they are encoded
+// again to the same bytes. The expected values describe the recording. Its log comes from a single member that
+// added a learner, removed it again and took a snapshot. Its messages come from the leader of another cluster.
 func TestRecordedBytes(t *testing.T) {
 	recorded := wiretest.Recorded(t, recordedPath)
 	for i, b := range recorded["entry"] {
@@ -28,6 +30,8 @@ func TestRecordedBytes(t *testing.T) {
 		cc := wiretest.CheckBytes[raftpb.ConfChange](t, b)
 		steps = append(steps, raftpb.ConfChangeSingle{Type: cc.Type, NodeID: cc.NodeID})
 	}
+
+	// The changes add the voter (v), add the learner (l) and remove the learner (r).
 	require.Equal(t, "v3319814642761637952 l15424721905002838120 r15424721905002838120",
 		raftpb.ConfChangesToString(steps))
 
@@ -49,7 +53,9 @@ func TestRecordedBytes(t *testing.T) {
 	}, seen)
 }
 
-// This test checks the exact bytes of the smallest encodings.
+// This test checks the exact bytes of the smallest encodings. Numeric and boolean fields are written even if
+// they are zero, as a tag (8 × the field number) followed by the value. For example, "2800" is field 5 of a
+// ConfState, AutoLeave, with the value false. A nested message is a tag, a length and then its own fields.
 func TestGoldenBytes(t *testing.T) {
 	for _, c := range []struct {
 		name, hex string
@@ -93,7 +99,7 @@ func TestUnmarshalAliasedPointsIntoTheInput(t *testing.T) {
 
 func TestErrorsNameFieldAndOffset(t *testing.T) {
 	b := raftpb.Message{Entries: []raftpb.Entry{{Data: []byte("data")}}}.AppendTo(nil)
-	b = b[:22] // within the entry, whose field begins at 12
+	b = b[:22] // This cuts Entries short. It is field 7, and follows six fields of 2 bytes each.
 	var m raftpb.Message
 	require.EqualError(t, m.Unmarshal(b), "raftpb.Message: field 7 at offset 12: unexpected EOF")
 }

@@ -13,9 +13,12 @@ func member(match, next uint64) *Progress {
 	return &Progress{Match: match, Next: next, RecentActive: true, Inflights: NewInflights(4, 0)}
 }
 
-// A follower is probed, gets entries, falls behind the log, and gets a snapshot.
+// The test follows the leader's view of one follower, which is probed, receives entries, and finally needs a
+// snapshot. MaybeUpdate(i) handles an acknowledgment of index i. MaybeDecrTo(i, hint) handles the rejection of
+// an append that follows index i, where hint is the last index that might match. Both return false if the
+// response is stale.
 func TestProgressStateTransitions(t *testing.T) {
-	pr := member(0, 21)
+	pr := member(0, 21) // Match is 0, Next is 21, and at most four messages may be in flight.
 	require.Equal(t, "StateProbe match=0 next=21", pr.String())
 	pr.ProbeSent = true
 	require.True(t, pr.IsPaused(), "one probe, then wait")
@@ -47,10 +50,10 @@ func TestProgressStateTransitions(t *testing.T) {
 		"after the snapshot, the next entry is the one that follows it")
 }
 
-// The follower has acknowledged index 7. It then rejects the probe at index 8 with a hint of 2, but Next must
-// not fall below 8.
+// The follower has acknowledged index 7. It then rejects the probe at index 8 with a hint of 2. Next must not
+// fall below 8, because it always stays above Match (invariant P1 of Progress).
 func TestAProbeNeverGoesBelowWhatIsAcknowledged(t *testing.T) {
-	pr := member(7, 9)
+	pr := member(7, 9) // Match is 7 and Next is 9.
 	require.True(t, pr.MaybeDecrTo(8, 2))
 	require.EqualValues(t, 8, pr.Next, "P1: match < next")
 }
@@ -98,8 +101,8 @@ func TestInflightsReusesItsRingBuffer(t *testing.T) {
 }
 
 func TestTheWindowIsBoundedInBytes(t *testing.T) {
-	in := NewInflights(100, 50)
-	in.Add(1, 30)
+	in := NewInflights(100, 50) // The limits are 100 messages and 50 bytes.
+	in.Add(1, 30)               // This message ends at index 1 and has 30 bytes.
 	require.False(t, in.Full())
 	in.Add(2, 30)
 	require.True(t, in.Full(), "60 of 50 bytes: the last message may exceed the limit, another may not be sent")
@@ -118,6 +121,9 @@ func TestVotesAndQuorums(t *testing.T) {
 		}
 		return c
 	}
+
+	// The arguments of member are Match and Next. The voters match up to 9, 5 and 7, so a majority has index
+	// 7.
 	progress := ProgressMap{1: member(9, 10), 2: member(5, 6), 3: member(7, 8), 4: member(9, 10)}
 	progress[4].IsLearner = true
 	p.SetMembers(Config{Voters: quorum.JointConfig{set(1, 2, 3)}, Learners: set(4)}, progress)

@@ -15,8 +15,9 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// A message must be drawn on the channel that the transport reported. It is drawn as having arrived if
-// and only if Process has received it.
+// Each play function prints a demo and draws its frames. Every message in a frame must be drawn on the channel
+// that the printed output names. It must be drawn as having arrived if and only if the receiver has called
+// Process with it.
 func TestTheMessagesAreDrawnAsPrinted(t *testing.T) {
 	for _, play := range []func(*world){playTransporter, playPeer, playPipeline, playWriter, playSnapshot} {
 		var out strings.Builder
@@ -30,6 +31,8 @@ func TestTheMessagesAreDrawnAsPrinted(t *testing.T) {
 			var l frame
 			require.NoError(t, json.Unmarshal(f.State, &l))
 			for _, m := range l.Messages {
+				// A printed line has the sender, the receiver, the message and then the channel in brackets. A
+				// batch of messages is printed as a count and a type, such as "3 × MsgApp".
 				sent := fmt.Sprintf(`S%d → S%d  (%s.*|%d × %s  )\[%s\]`,
 					l.From.ID, l.To.ID, m.Text, m.Count, m.Type, m.Channel)
 				require.Regexp(t, sent, out.String(), f.Name)

@@ -213,9 +213,9 @@ func TestASnapshotIsNotHeldInMemory(t *testing.T) {
 
 var compareTCP = flag.Bool("rafthttp.tcp", false, "compare a stream with a bare TCP connection")
 
-// TestStreamKeepsUpWithTCP compares both benchmarks in several rounds. It takes half a minute, so
-// it runs only with its flag. It compares the CPU time of both ends, which depends less on other
-// processes than the throughput.
+// TestStreamKeepsUpWithTCP checks that a stream needs at most twice as much CPU time per byte as plain TCP, in
+// the median of five rounds. It compares the CPU time of both ends, because other processes affect that less
+// than they affect the throughput. It takes half a minute, so it runs only with its flag.
 func TestStreamKeepsUpWithTCP(t *testing.T) {
 	if !*compareTCP {
 		t.Log("-rafthttp.tcp runs it")
@@ -229,6 +229,9 @@ func TestStreamKeepsUpWithTCP(t *testing.T) {
 	var throughput, cpu []float64 // as fractions of plain TCP's performance
 	for range 5 {
 		stream := run(func(b *testing.B) { benchmarkStream(b, 64<<10) })
+
+		// The first TCP receiver allocates memory for each read, and its result is only logged. The second one
+		// reuses a single buffer, and is the baseline.
 		kept := run(func(b *testing.B) { benchmarkTCP(b, true) })
 		dropped := run(func(b *testing.B) { benchmarkTCP(b, false) })
 		throughput = append(throughput, stream.throughput/dropped.throughput)

@@ -56,7 +56,9 @@ func appendAfter(index, logTerm, term uint64, ents ...pb.Entry) pb.Message {
 // one ended, so they use the short form msgTypeAppEntries. The first and fourth do not, so they are sent in
 // full as msgTypeApp.
 func TestMsgAppV2WorkedExample(t *testing.T) {
-	e := entries(11, 3, 3, 5)
+	e := entries(11, 3, 3, 5) // These are entries 11 to 13 of term 3, with 5 bytes each.
+
+	// The numbers are each message's Index, LogTerm and Term. The commit index is always 9.
 	messages := []pb.Message{
 		appendAfter(10, 2, 3, e[0], e[1]),
 		appendAfter(12, 3, 3, e[2]),
@@ -78,6 +80,8 @@ func TestMsgAppV2WorkedExample(t *testing.T) {
 	require.Equal(t, []byte{msgTypeApp, msgTypeAppEntries, msgTypeAppEntries, msgTypeApp, msgTypeLinkHeartbeat}, kinds)
 
 	stream := encoded(t, streamTypeMsgAppV2, messages...)
+
+	// The third append consists of msgTypeAppEntries (1), the number of entries (0) and the commit index (9).
 	require.Contains(t, hex.EncodeToString(stream), "01"+"0000000000000000"+"0000000000000009",
 		"n = 0 and the commit index")
 	got, err := decoded(streamTypeMsgAppV2, bytes.NewReader(stream))
@@ -138,19 +142,23 @@ func TestATruncatedStreamYieldsOnlyWholeMessages(t *testing.T) {
 	}
 }
 
-// A length prefix must not make the decoder allocate much memory before the announced bytes arrive.
+// Every malformed stream must cause an error, and a length must not make the decoder allocate much memory
+// before the announced bytes arrive. On the message stream, a frame is an 8-byte length and a message. On the
+// msgapp stream, it starts with a type. Type 2 is followed by a length and a message. Type 1 is followed by
+// the number of entries, and then by the length and the bytes of each entry.
 func TestHostileLengthsTakeNoMemory(t *testing.T) {
 	word := func(n uint64) string { return string(binaryWord(n)) }
 	for name, stream := range map[string]struct {
 		typ  streamType
 		text string
 	}{
-		"message: more than allowed":     {streamTypeMessage, word(MaxMessageBytes + 1)},
-		"message: more than int":         {streamTypeMessage, word(1 << 63)},
-		"message: allowed, never sent":   {streamTypeMessage, word(MaxMessageBytes)},
-		"msgapp: type 2, never sent":     {streamTypeMsgAppV2, "\x02" + word(MaxMessageBytes)},
-		"msgapp: a huge number":          {streamTypeMsgAppV2, "\x01" + word(1<<63)},
-		"msgapp: a huge entry":           {streamTypeMsgAppV2, "\x01" + word(1) + word(1<<63)},
+		"message: more than allowed":   {streamTypeMessage, word(MaxMessageBytes + 1)},
+		"message: more than int":       {streamTypeMessage, word(1 << 63)},
+		"message: allowed, never sent": {streamTypeMessage, word(MaxMessageBytes)},
+		"msgapp: type 2, never sent":   {streamTypeMsgAppV2, "\x02" + word(MaxMessageBytes)},
+		"msgapp: a huge number":        {streamTypeMsgAppV2, "\x01" + word(1<<63)},
+		"msgapp: a huge entry":         {streamTypeMsgAppV2, "\x01" + word(1) + word(1<<63)},
+		// The decoder adds entryWeight to this length, which overflows to 0.
 		"msgapp: sizes that wrap around": {streamTypeMsgAppV2, "\x01" + word(2) + word(1<<64-entryWeight)},
 		"msgapp: an unknown type":        {streamTypeMsgAppV2, "\x03"},
 		"message: invalid protobuf":      {streamTypeMessage, word(3) + "\xff\xff\xff"},
@@ -173,8 +181,8 @@ func binaryWord(n uint64) []byte {
 	return f.buf
 }
 
-// An empty entry takes 8 bytes in the stream but more in memory, so it counts for more toward the size
-// limit.
+// An empty entry takes only 8 bytes in the stream, but entryWeight bytes in memory. The decoder must count the
+// larger size toward MaxMessageBytes. This append has about eight million empty entries, one more than fit.
 func TestAMillionEmptyEntriesAreRejected(t *testing.T) {
 	testenv.Long(t)
 	most := uint64(MaxMessageBytes/entryWeight) + 1
@@ -198,8 +206,8 @@ func FuzzDecoders(f *testing.F) {
 	})
 }
 
-// Once the buffer has grown, encoding and flushing a message may allocate at most once, whatever the size of
-// its entries.
+// Once the buffer has grown, encoding and flushing a message must not allocate for each entry. The test
+// tolerates one allocation for a message of four entries, whatever their size.
 func TestEncodingDoesNotAllocate(t *testing.T) {
 	for _, typ := range []streamType{streamTypeMessage, streamTypeMsgAppV2} {
 		for _, bytes := range []int{100, 64 << 10} {

@@ -375,9 +375,9 @@ func TestDebiansEtcdSendsAndReceivesASnapshot(t *testing.T) {
 	store := &received{}
 	d := startWithDebian(t, mix{theirs: 2, store: store, wait: true, flags: []string{"--snapshot-count", "10"}})
 	d.awaitReady()
-	const writes, keptByEtcd = 5600, 5000
+	const writes, keptByEtcd = 5600, 5000 // When etcd compacts its log, it keeps the last 5,000 entries.
 	d.put(writes)
-	d.start()
+	d.start() // Our member starts only now.
 	d.ours.wait("a snapshot", func() bool { store.mu.Lock(); defer store.mu.Unlock(); return store.index > 0 })
 	require.Equal(t, "OK", d.ctl("put", "afterwards", "v"))
 	d.ours.waitFor("afterwards")
@@ -386,6 +386,8 @@ func TestDebiansEtcdSendsAndReceivesASnapshot(t *testing.T) {
 	t.Logf("a snapshot at index %d with a database of %d bytes", store.index, len(store.db))
 	require.Greater(t, store.index, uint64(writes-keptByEtcd))
 	require.Contains(t, string(store.db), fmt.Sprintf("key-%d", writes-keptByEtcd), "the database is complete")
+
+	// Bytes 16 to 19 of a bbolt file hold its magic number.
 	require.Equal(t, []byte{0xed, 0xda, 0x0c, 0xed}, store.db[16:20], "it is a bbolt file")
 	snapshot, err := d.ours.storage.Snapshot()
 	require.NoError(t, err)

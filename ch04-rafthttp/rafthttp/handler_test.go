@@ -48,8 +48,10 @@ func withLength(m pb.Message) string {
 	return b.String()
 }
 
-// Status codes and texts are those of etcd 3.4.23 (see TestResponsesMatchDebiansEtcd), unless
-// the row says otherwise.
+// Each row is a request from member 0xb to member 0xa, with the expected status code and body. Both members
+// claim version 3.4.23, and 0xa accepts peers up to version 3.5. A refused request must neither reach raft nor
+// save a database. The responses are those of etcd 3.4.23 (see TestResponsesMatchDebiansEtcd), unless the name
+// of the row says otherwise.
 func TestHandlerResponses(t *testing.T) {
 	vote := pb.Message{Type: pb.MsgVote, From: 0xb, To: 0xa, Term: 1}
 	snap := pb.Message{
@@ -240,9 +242,9 @@ func (c *counting) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// In each case, a client sends the text in head, and then one more byte at the interval in every. The server
-// must disconnect the client no later than the time in within, because both the header and the body have a
-// time limit.
+// Both the header and the body of a request have a time limit. In each case, a client sends c.head, and then
+// keeps sending single bytes with a pause of c.every between them. The server must close the connection before
+// more than c.within has passed.
 func TestASlowSenderIsDisconnected(t *testing.T) {
 	for _, c := range []struct {
 		name, head string

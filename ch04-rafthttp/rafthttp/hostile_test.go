@@ -49,8 +49,8 @@ func TestHostileClientsLeaveNothingBehind(t *testing.T) {
 		synctest.Wait()
 		require.True(t, a.streaming(b) && b.streaming(a), "the streams of members are untouched")
 		require.Equal(t, open, n.Open(), "no connection of the clients is left")
-		// Only the remotes remain. There are at most maxLearned of them, each with four sending
-		// goroutines.
+		// The transport keeps a "remote" for each of the last maxLearned unknown senders, so that it can
+		// respond to them. Only the goroutines of these remotes may remain.
 		require.LessOrEqual(t, runtime.NumGoroutine(), goroutines+maxLearned*(connPerPipeline+1)+10,
 			"no goroutine of the clients is left")
 		require.LessOrEqual(t, len(a.tr.remotes), maxLearned)

@@ -14,7 +14,8 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// A snapshot without a database is sent by the pipeline, and its outcome must be reported, too.
+// A snapshot message without a database is sent by the pipeline, and its outcome must still be reported to
+// raft. The peer is already active, so the successful request must not change its ActiveSince time.
 func TestTheOutcomeOfASnapshotByPipelineIsReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, a, b := pair(t)

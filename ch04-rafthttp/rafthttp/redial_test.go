@@ -11,8 +11,9 @@ import (
 	"insideetcd/ch01-intro/support/memnet"
 )
 
-// A peer that refuses the stream is dialed less and less often, until the interval reaches 800 ms. After
-// a successful dial, a broken stream is reopened quickly again.
+// When a peer refuses a stream, the first attempts are defaultRetryInterval (100 ms) apart. The interval then
+// grows to 800 ms (invariant 2 of streamReader), which makes 10 dials in 8 seconds. After a successful dial,
+// the interval is short again.
 func TestARefusedStreamIsDialedLessOften(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := memnet.New()
@@ -38,8 +39,9 @@ func TestARefusedStreamIsDialedLessOften(t *testing.T) {
 	})
 }
 
-// Status 200 alone does not mean that a stream is open, because this path had a different meaning before
-// etcd 2.1.
+// Before etcd 2.1, the URL path of a stream had a different meaning, so status 200 alone does not prove that a
+// stream is open. The response must also carry a version of at least 2.1.0. The peer counts as active only if
+// its stream was accepted.
 func TestAStreamFromAnOldServerIsRefused(t *testing.T) {
 	for _, c := range []struct {
 		version  string

@@ -250,7 +250,7 @@ func TestRemovingAPeerCancelsItsSnapshot(t *testing.T) {
 }
 
 // Databases are large, so at most four snapshots are received at the same time, and at most one from each
-// sender. The arguments of begin and end are the IDs of the senders.
+// sender (invariant 2 of snapshotHandler). The arguments of begin and end are the IDs of the senders.
 func TestConcurrentSnapshotsAreLimited(t *testing.T) {
 	h := newSnapshotHandler(nil)
 	for _, from := range []string{"1", "2", "3", "4"} {

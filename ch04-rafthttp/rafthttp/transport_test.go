@@ -184,6 +184,8 @@ func TestReconnectsLeaveNothingBehind(t *testing.T) {
 	})
 }
 
+// CutPeer pauses the traffic with a peer, and MendPeer resumes it. Only member a calls them, but the messages
+// of both members are affected.
 func TestPauseDropsMessagesInBothDirections(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, a, b := pair(t)
@@ -253,7 +255,7 @@ func TestAPeerThatNeverReadsIsDisconnected(t *testing.T) {
 		}
 		synctest.Wait()
 		traced := a.traced()
-		require.Contains(t, traced, ChannelNone)
+		require.Contains(t, traced, ChannelNone) // ChannelNone means that a message was dropped.
 		require.NotContains(t, traced, ChannelPipeline,
 			"a full stream is not bypassed: messages would overtake each other")
 		unreachable, _ := a.reports(0xdead)
@@ -267,6 +269,8 @@ func TestAPeerThatNeverReadsIsDisconnected(t *testing.T) {
 	})
 }
 
+// Member a knows that b has been removed from the cluster. It responds with status 410 when b dials a stream,
+// and with 403 when b posts a message. Either way, the transport of b must report ErrMemberRemoved.
 func TestRemovedMembersAreInformed(t *testing.T) {
 	t.Run("by the stream", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
@@ -311,8 +315,8 @@ func TestRegression_M3_MessagesForAnotherMemberAreRefused(t *testing.T) {
 	})
 }
 
-// A message for the wrong member must be counted under only one reason in the metric refused, whichever
-// channel it arrives on.
+// The Prometheus metric named refused counts refused messages by reason. A message for the wrong member must
+// be counted under only one reason, whichever channel it arrives on.
 func TestARefusedMessageIsCountedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, a, b := pair(t)
@@ -330,7 +334,8 @@ func TestARefusedMessageIsCountedOnce(t *testing.T) {
 	})
 }
 
-// A new member gets requests from members that it does not know yet, and must answer them.
+// A new member gets requests from members that it does not know yet, and must respond to them. Here b learns
+// the URL of a from the request, and keeps it as a "remote" until a is added as a peer.
 func TestAnUnknownSenderCanBeAnswered(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := memnet.New()
@@ -359,7 +364,7 @@ func TestOnlyTheLatestSendersAreRemembered(t *testing.T) {
 		defer a.stop()
 		a.tr.AddRemote(1, []string{"http://x:1"})
 		for id := ids.ID(100); id < 200; id++ {
-			a.tr.addRemote(id, []string{"http://x:1"}, true)
+			a.tr.addRemote(id, []string{"http://x:1"}, true) // true means that the URL was learned from a request.
 		}
 		require.Len(t, a.tr.remotes, 1+maxLearned, "the number of remotes from requests is limited")
 		require.NotNil(t, a.tr.remotes[1], "a remote from AddRemote stays")

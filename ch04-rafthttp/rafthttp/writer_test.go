@@ -57,8 +57,9 @@ func startWithUnreachablePeer(t *testing.T) *member {
 	return a
 }
 
-// When a stream breaks, waiting messages are dropped and reported to raft. The next stream has only
-// later messages.
+// When a stream breaks, the waiting messages are dropped and reported to raft, so the next stream carries only
+// later messages (invariant 2 of streamWriter). Each call of a.dial simulates the peer opening a new stream.
+// The heartbeats are told apart by their commit index, which is the argument of sendHeartbeat.
 func TestAfterAReconnectNoOldMessagesAreSent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := startWithUnreachablePeer(t)
@@ -93,7 +94,8 @@ func TestAReplacedStreamIsNotAFailure(t *testing.T) {
 		a := startWithUnreachablePeer(t)
 		defer a.stop()
 		first := a.dial(&testStream{})
-		// The peer must be active before the reader's next dial fails.
+		// Member a cannot dial the peer, and each failed dial would mark the peer as inactive. Stop the
+		// readers that dial, and mark the peer as active, so that only the replacement can change its status.
 		time.Sleep(heartbeatInterval / 2)
 		a.tr.peer(0xb).msgAppReader.stop()
 		a.tr.peer(0xb).msgAppV2Reader.stop()
@@ -129,8 +131,9 @@ func TestRemovePeerInterruptsABlockedWrite(t *testing.T) {
 	})
 }
 
-// If no write is blocked, a stream ends as a complete HTTP response. If that final write failed, a peer
-// that uses TLS would miss a record and log "bad record MAC" whenever a member stops.
+// When member a removes b, it must end its idle streams as complete HTTP responses, so that b reads a plain
+// EOF. If a response were cut off instead, a peer that uses TLS would log "bad record MAC" whenever a member
+// stops.
 func TestAnIdleStreamEndsCleanly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, a, b := pair(t)

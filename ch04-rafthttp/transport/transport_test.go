@@ -62,8 +62,9 @@ func get(t *testing.T, url string, info TLSInfo) error {
 }
 
 // In each case, rule changes the server's settings, and refused says whether the server must refuse the
-// client. Every refused client fails just one check. The last lines check the other direction, in which a
-// client refuses a server from an unknown CA.
+// client. Every refused client fails just one check. All clients connect from the loopback address, so a
+// certificate for 10.9.8.7 fails the check of the client's address. The last lines check the other direction,
+// in which a client refuses a server from an unknown CA.
 func TestClientCertificatesAreChecked(t *testing.T) {
 	ca, foreign := testcert.NewCA(t, "ca"), testcert.NewCA(t, "foreign")
 	serverCert, serverKey := ca.Issue(t, testcert.Name{CN: "server"})
@@ -248,7 +249,8 @@ func (l *failOnce) Accept() (c net.Conn, err error) {
 	return l.Listener.Accept()
 }
 
-// After a temporary shortage of file descriptors or memory, a TLS listener accepts connections again.
+// After a temporary shortage of file descriptors or memory, a TLS listener must accept connections again. Here
+// failOnce makes the first Accept fail with ENOBUFS. The channel l.failed is closed if the listener gives up.
 func TestATLSListenerSurvivesAnAcceptError(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := memnet.New()
@@ -282,6 +284,8 @@ func (l ownErrorListener) Accept() (net.Conn, error) {
 	return c, nil
 }
 
+// Once ownErrorListener is closed, its Accept returns an error other than net.ErrClosed. The TLS listener must
+// not take that error for a temporary one and keep retrying.
 func TestATLSListenerClosesWhateverErrorAcceptReturns(t *testing.T) {
 	inner, err := memnet.New().Host("server").Listen("server:1")
 	require.NoError(t, err)

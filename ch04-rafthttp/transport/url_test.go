@@ -11,8 +11,9 @@ import (
 	"insideetcd/ch01-intro/support/testenv/testcert"
 )
 
-// ParsePeerURL accepts the same URLs as etcd 3.4, and rejects the others with the same error messages. Each
-// value of the map is the expected error, or empty if the URL is valid.
+// ParsePeerURL must accept only the URLs that etcd 3.4 accepts, because an etcd 3.4 member panics if a peer
+// has any other URL. The error messages are the same too. Each value of the map is the expected error, or
+// empty if the URL is valid.
 func TestParsePeerURL(t *testing.T) {
 	for s, refused := range map[string]string{
 		"http://10.0.0.1:2380":         "",

@@ -17,9 +17,10 @@ import (
 	"insideetcd/ch01-intro/support/testenv/testcert"
 )
 
-// Every certificate between the root and the client is checked for revocation. A revocation list is ignored
-// only if it comes from a known CA other than the certificate's issuer. Each case gives a file of lists and
-// the expected result for the client's chain.
+// Regression A5: every certificate below the root is checked for revocation. A revocation list names
+// certificates by serial number, and different CAs use the same numbers. A list is therefore ignored if it
+// comes from a known CA other than the certificate's issuer, but applies in all other cases. Each case gives a
+// file of lists and the expected result for the client's chain.
 func TestRegression_A5_WhichRevocationListsApply(t *testing.T) {
 	root, second := testcert.NewCA(t, "root"), testcert.NewCA(t, "second")
 	// The intermediate CA lacks the key usage cRLSign.
@@ -49,6 +50,8 @@ func TestRegression_A5_WhichRevocationListsApply(t *testing.T) {
 		{"the root has revoked its own number", root.Revoke(t, root.File), nil},
 	} {
 		require.ErrorIs(t, checkRevoked(c.list, [][]*x509.Certificate{chain}, trusted), c.want, "A5: %s", c.name)
+
+		// The additional chain consists only of a trusted CA, so no list can revoke it.
 		require.NoError(t, checkRevoked(c.list, [][]*x509.Certificate{chain, trusted[1:]}, trusted),
 			"one good chain is enough")
 	}
@@ -73,6 +76,7 @@ func (z zone) LookupAddr(ctx context.Context, addr string) ([]string, error) {
 // connects from. The peer is accepted if one of the names resolves to that address, if the address resolves
 // to a matching name, or if the certificate names no hosts.
 func TestAPeerConnectsFromAnAddressInItsCertificate(t *testing.T) {
+	// The resolver maps a name to its address, or an address to its name. Any other lookup hangs.
 	dns := zone{
 		"forward.test": "10.0.0.9",
 		"10.0.0.1":     "m1.etcd.test.",
@@ -128,6 +132,8 @@ func TestRegression_A5_ARevokedServerIsRefused(t *testing.T) {
 		"A5: a revoked server is refused")
 }
 
+// The server allows only the common name "member", so it rejects the certificate of "web". The counter named
+// rejected must go up by one.
 func TestARejectedCertificateIsCounted(t *testing.T) {
 	ca := testcert.NewCA(t, "ca")
 	cert, key := ca.Issue(t, testcert.Name{CN: "web"})
@@ -161,7 +167,9 @@ func TestTLSBefore12IsRefused(t *testing.T) {
 	require.ErrorContains(t, err, "protocol version", "TLS 1.2 is the oldest")
 }
 
-// The settings can restrict the TLS versions further, but can never allow one older than 1.2.
+// MinVersion and MaxVersion restrict the TLS versions that a server accepts, and 0 selects the default. In
+// each case, min and max are the settings of the server, and client is the only version that the client
+// offers.
 func TestTLSVersionsFollowTheSettings(t *testing.T) {
 	ca := testcert.NewCA(t, "ca")
 	cert, key := ca.Issue(t, testcert.Name{CN: "server"})
@@ -201,8 +209,9 @@ func TestNamesOfCipherSuites(t *testing.T) {
 	require.False(t, found)
 }
 
-// Monitoring tools search the logs for this text, so every check must use it. The three settings make the
-// checks of the common name, the host name and the client's address fail, in that order.
+// Monitoring tools search the logs for this text, so every check must use it. The first setting fails the
+// check of the common name, and the second that of the host name. The empty setting leaves only the check of
+// the address, which fails because the certificate is for 10.9.8.7 and the client connects from loopback.
 func TestTheErrorForARefusedCertificateMatchesEtcds(t *testing.T) {
 	alice := tls.ConnectionState{PeerCertificates: []*x509.Certificate{{IPAddresses: []net.IP{net.IPv4(10, 9, 8, 7)}}}}
 	hello := &tls.ClientHelloInfo{Conn: fromLoopback{}}

@@ -49,21 +49,25 @@ func TestDrawnVerdictsMatchVerifyAtEveryByte(t *testing.T) {
 		isTorn := errors.Is(err, wal.ErrTorn)
 		require.Equal(t, err == nil, f.Restart.Verdict == starts, name)
 		require.Equal(t, isTorn, f.Restart.Verdict == repairs, name)
+
+		// The frame also draws the three conditions for a torn record. All must hold exactly when Verify finds
+		// one. If they are drawn, f.Read is the offset of the record that Verify rejects.
 		require.Equal(t, isTorn, f.Conditions != nil && !slices.Contains(f.Conditions, false), name)
 		if f.Conditions != nil {
 			require.ErrorContains(t, err, fmt.Sprintf("byte %d:", f.Read), name)
 		}
 		if err == nil && f.Damage == "flip" {
-			records := frames["flip 0"].Records
+			records := frames["flip 0"].Records // A record's padding starts at Ends[2], where its data ends.
 			isPadding := func(r logRecord) bool { return r.At+r.Ends[2] <= f.At && f.At < r.At+r.Size }
 			require.True(t, slices.ContainsFunc(records, isPadding), "%s should be in padding", name)
 		}
 	}
 }
 
-// A frame's name says which step of which Save comes next. Its three numbers are the offsets up to which the
-// records are buffered, written and synced. The third Save changes only the commit index, so its record stays
-// in the buffer.
+// The demo calls Save with one entry, then with 100 entries, and then with only a new commit index. A frame's
+// name says which step of which Save comes next. The three numbers are the offsets up to which the records are
+// buffered, written and synced. The log starts with 64 bytes, and the first two Saves end at 120 and 2544. The
+// record of the third stays in the buffer, because a commit index need not be synced.
 func TestRecordsAreBufferedThenWrittenThenSynced(t *testing.T) {
 	frames := statesOf[logFrame](t, playAppend)
 	for name, want := range map[string][3]int{
@@ -79,7 +83,7 @@ func TestRecordsAreBufferedThenWrittenThenSynced(t *testing.T) {
 // frame shows a file in wal/ whose name or content has not been synced.
 func TestRestartIsUncertainOnlyWhenDrawnAsUnsynced(t *testing.T) {
 	frames := statesOf[directory](t, playCreate)
-	require.Len(t, frames["rename wal.tmp"].Found, 2)
+	require.Len(t, frames["rename wal.tmp"].Found, 2) // Until the rename is synced, the log may or may not exist.
 	for name, d := range frames {
 		inDoubt := slices.ContainsFunc(d.Files, func(f file) bool {
 			return strings.HasPrefix(f.Path, "wal/") && (f.Unnamed || f.Unsynced)
@@ -97,8 +101,9 @@ func TestThePurgeRemovesWhatIsDrawnWithoutALock(t *testing.T) {
 	}
 }
 
-// For three successive frames, the map gives each database file and the last index that was applied to it.
-// The member's own database is at index 4, and the one from the leader is at index 9.
+// For each of three frames, the map gives the database files and the last index applied to each. The member's
+// own database is at index 4. The member saves a backup of it, receives the leader's database at index 9, and
+// finally installs that one.
 func TestTheLeadersDatabaseReplacesDBAndNotTheBackup(t *testing.T) {
 	frames := statesOf[directory](t, playFiles)
 	for name, want := range map[string]map[string]int{

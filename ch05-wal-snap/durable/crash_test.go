@@ -10,10 +10,10 @@ import (
 	"insideetcd/ch05-wal-snap/sim/simdisk"
 )
 
-// A single Ready contains a snapshot from the leader and the entries that follow it. The test cuts the
-// power at every step of saving it. Afterward the log must be readable, and must be either the old log
-// or a prefix of the new one. etcd 3.4 writes the entries before the HardState that makes the snapshot
-// valid. If it crashes between the two, its log has a gap and the member does not start.
+// A single Ready contains a snapshot from the leader and the entries that follow it. The test cuts the power
+// at every step of saving it. Afterward the log must be readable, and must be either the old log or a prefix
+// of the new one. etcd 3.4 writes the entries before the HardState that makes the snapshot valid. If it
+// crashes between the two, its log has a gap and the member does not start. D1 and D3 are invariants of Log.
 func TestACrashDuringASnapshotSaveLeavesAReadableLog(t *testing.T) {
 	received := raftpb.Snapshot{Data: []byte("pairs"), Metadata: raftpb.SnapshotMetadata{Index: 100, Term: 5}}
 	var newEntries []raftpb.Entry
@@ -60,6 +60,8 @@ func TestACrashDuringASnapshotSaveLeavesAReadableLog(t *testing.T) {
 		}
 	}
 	t.Log(outcomes)
+
+	// The first outcome is the old log, which has no snapshot. The others are prefixes of the new log.
 	for _, outcome := range []string{
 		"snapshot 0, 3 entries", "snapshot 100, 0 entries", "snapshot 100, 1 entries", "snapshot 100, 3 entries",
 	} {

@@ -95,27 +95,27 @@ func (d *disk) released() bool { return d.log.valid == d.log.recorded }
 
 func TestSaveThenLoad(t *testing.T) {
 	d := newDisk(t)
-	d.save(2, 2, 1, 2, 3)
+	d.save(2, 2, 1, 2, 3) // Save term 2, commit index 2, and entries 1 to 3.
 	saved := d.restart()
 	require.Equal(t, raftpb.HardState{Term: 2, Commit: 2}, saved.HardState)
 	require.Len(t, saved.Entries, 3)
-	d.save(3, 3, 3, 4)
+	d.save(3, 3, 3, 4) // Save term 3, commit index 3, and entries 3 and 4.
 	saved = d.restart()
 	require.EqualValues(t, 3, saved.Entries[2].Term, "the later entry 3 should replace the earlier one")
 	require.Len(t, saved.Entries, 4)
 }
 
-// S13: Saving a snapshot takes three steps: writing its file, recording it in the log, and saving the
-// HardState that makes it valid. A member that is killed before the last step restarts with its
-// previous state.
+// Regression S13: a snapshot is saved in three steps, which are writing its file, recording it in the log, and
+// saving the HardState that makes it valid. A member that is killed before the last step restarts with its
+// previous state. Only the last step releases the older segments, so that they can be purged.
 func TestRegression_S13_ASnapshotIsValidOnceItsIndexIsCommitted(t *testing.T) {
 	d := newDisk(t)
-	d.save(2, 2, 1, 2, 3)
+	d.save(2, 2, 1, 2, 3) // Save term 2, commit index 2, and entries 1 to 3.
 
 	received := raftpb.Snapshot{Data: []byte("pairs"), Metadata: raftpb.SnapshotMetadata{Index: 100, Term: 5}}
 	require.NoError(t, d.log.snapshotter.SaveSnap(received))
 	require.Zero(t, d.restart().Snapshot.Metadata.Index, "S13: the log does not record the snapshot yet")
-	d.saveSnapshot(5, 100)
+	d.saveSnapshot(5, 100) // This writes the file and records the snapshot, at term 5 and index 100.
 	require.False(t, d.released(), "S13: older segments stay until the snapshot is committed")
 	saved := d.restart()
 	require.Zero(t, saved.Snapshot.Metadata.Index, "S13: the snapshot is not committed yet")
@@ -132,9 +132,9 @@ func TestRegression_S13_ASnapshotIsValidOnceItsIndexIsCommitted(t *testing.T) {
 	require.Len(t, d.restart().Entries, 1)
 }
 
-// The log records a snapshot whose HardState was never written, and then grows past the snapshot's
-// index. A member must not start from that snapshot, because the segments that it would open do not
-// contain the snapshot's record.
+// The log records a snapshot at index 100, but the member stops before it saves the HardState that commits the
+// snapshot. Later the log grows past index 100. A restart must still ignore the snapshot, because reading from
+// index 100 would skip the first segment, which holds the snapshot's record.
 func TestAnUncommittedSnapshotIsIgnoredOnceTheLogHasPassedIt(t *testing.T) {
 	disk := simdisk.New(1)
 	load := func() (*Log, Found) {
@@ -164,7 +164,7 @@ func TestAnUncommittedSnapshotIsIgnoredOnceTheLogHasPassedIt(t *testing.T) {
 func TestAMissingLogIsReported(t *testing.T) {
 	d := newDisk(t)
 	d.saveSnapshot(5, 100)
-	d.save(5, 100)
+	d.save(5, 100) // This commits the snapshot, which has term 5 and index 100.
 
 	// First check that a normal restart removes the partial file of an interrupted snapshot.
 	leftover := filepath.Join(d.log.SnapDir(), "tmp.1.snap.part")
@@ -187,10 +187,11 @@ func (d *disk) lastRecord() (last wal.Location) {
 	return last
 }
 
+// A restart must drop a partly written last record, as long as no synced entry is lost (invariant D2 of Log).
 func TestATornTailIsRepaired(t *testing.T) {
 	d := newDisk(t)
-	d.save(2, 1, 1)
-	d.save(2, 1, 2) // the entry is the last record, because the HardState has not changed
+	d.save(2, 1, 1) // Save term 2, commit index 1, and entry 1.
+	d.save(2, 1, 2) // Entry 2 is the last record, because the HardState has not changed.
 	d.log.Close()
 	last := d.lastRecord()
 
@@ -202,11 +203,11 @@ func TestATornTailIsRepaired(t *testing.T) {
 	require.Len(t, d.restart().Entries, 2, "D2: the repaired log can be written")
 }
 
-// The HardState that commits a snapshot is saved after the snapshot's record. Other saves between the
-// two must not release any segments.
+// The segments that a snapshot replaces may be released for purging only once a HardState has committed the
+// snapshot's index (invariant D1 of Log). Saves with a lower commit index must not release them.
 func TestSegmentsStayUntilTheSnapshotIsCommitted(t *testing.T) {
 	d := newDisk(t)
-	d.save(2, 2, 1, 2, 3)
+	d.save(2, 2, 1, 2, 3) // Save term 2, commit index 2, and entries 1 to 3.
 	d.saveSnapshot(5, 100)
 	for _, commit := range []uint64{3, 99} {
 		d.save(5, commit)
@@ -216,10 +217,13 @@ func TestSegmentsStayUntilTheSnapshotIsCommitted(t *testing.T) {
 	require.True(t, d.released(), "D1: a commit index of 100 should make the snapshot valid")
 }
 
-// The commit index may have been saved before the snapshot, even by an earlier process.
+// A snapshot is valid once its index is committed, and only then are the older segments released for purging
+// (invariant D1 of Log). The commit index may have been saved before the snapshot, even by an earlier process.
 func TestASnapshotBelowTheCommitIndexIsValidImmediately(t *testing.T) {
 	d := newDisk(t)
-	d.save(2, 3, 1, 2, 3)
+	d.save(2, 3, 1, 2, 3) // Save term 2, commit index 3, and entries 1 to 3.
+
+	// An empty HardState must not make the log forget its commit index.
 	require.NoError(t, d.log.Save(raftpb.HardState{}, []raftpb.Entry{{Term: 2, Index: 4}}))
 	d.saveSnapshot(2, 3)
 	require.True(t, d.released(), "D1: an earlier commit index makes it valid")
@@ -265,26 +269,27 @@ func (f countedFile) Close() error {
 // cannot truncate a file that is open.
 func TestLoadClosesWhatItOpened(t *testing.T) {
 	var open atomic.Int64
+	// The file system counts the open files. The 5 is how many files a purge keeps, and does not matter here.
 	d := newDiskOn(t, counting{fileutil.OS, &open}, 5)
-	d.save(2, 1, 1)
+	d.save(2, 1, 1) // Save term 2, commit index 1, and entry 1.
 	d.saveSnapshot(2, 1)
 	d.save(2, 1, 2)
 	d.log.Close()
 	require.Zero(t, open.Load(), "load closes what it opened: nothing is open after Close")
 	last := d.lastRecord()
-	require.NoError(t, os.Truncate(last.File, last.Offset+12))
+	require.NoError(t, os.Truncate(last.File, last.Offset+12)) // Tear the last record, so that the restart repairs it.
 	d.restart()
 	d.save(2, 2, 2)
 	d.log.Close()
 	require.Zero(t, open.Load(), "load closes what it opened: nothing is open after a repair")
 }
 
-// The database has applied an entry that is missing from the log. That entry must have been synced, so
-// the log is damaged. Load must refuse the log and leave it unchanged, whether it looks complete or
-// torn.
+// The argument of load is the last index that the database has applied. That entry must have been synced, so a
+// log that lacks it is damaged. Load must refuse such a log and leave it unchanged, whether it looks complete
+// or torn (invariant D2 of Log).
 func TestTheDatabaseShowsThatEntriesAreMissing(t *testing.T) {
 	d := newDisk(t)
-	d.save(2, 1, 1)
+	d.save(2, 1, 1) // Save term 2, commit index 1, and entry 1.
 	require.NoError(t, d.log.Save(raftpb.HardState{}, []raftpb.Entry{{Term: 2, Index: 2}}))
 	d.log.Close()
 	load := func(consistentIndex uint64) error {
@@ -299,7 +304,7 @@ func TestTheDatabaseShowsThatEntriesAreMissing(t *testing.T) {
 	require.ErrorContains(t, load(3), "the log ends at index 2, the backend's consistent index is 3", "D2")
 
 	last := d.lastRecord()
-	require.NoError(t, os.Truncate(last.File, last.Offset+12))
+	require.NoError(t, os.Truncate(last.File, last.Offset+12)) // Tear the record of entry 2.
 	require.ErrorIs(t, load(2), wal.ErrLostEntries, "D2: entry 2 was synced, so a crash cannot have torn it")
 	d.notRepaired()
 
@@ -307,15 +312,16 @@ func TestTheDatabaseShowsThatEntriesAreMissing(t *testing.T) {
 	require.NoError(t, load(1))
 }
 
-// The last record is torn, but entries that were synced before it are missing too.
+// The last record is torn, but entries that were synced before it are missing too. Load must refuse the log
+// instead of repairing it (invariant D2 of Log).
 func TestATornLogThatAlsoLostEntriesIsRefused(t *testing.T) {
 	d := newDisk(t)
-	d.save(2, 1, 1)
-	d.save(2, 9) // the commit index proves that there were 9 entries
+	d.save(2, 1, 1) // Save term 2, commit index 1, and entry 1.
+	d.save(2, 9)    // A commit index of 9 proves that there were 9 entries.
 	d.save(2, 9, 2)
 	d.log.Close()
 	last := d.lastRecord()
-	require.NoError(t, os.Truncate(last.File, last.Offset+12))
+	require.NoError(t, os.Truncate(last.File, last.Offset+12)) // Tear the record of entry 2.
 	_, err := d.load()
 	require.ErrorIs(t, err, wal.ErrLostEntries, "D2: the log ends at 1 and 9 were committed")
 	d.notRepaired()
@@ -332,12 +338,12 @@ func (d *disk) notRepaired() {
 // of the log's commit index. Load raises the commit index to match.
 func TestEntriesInTheDatabaseCountAsCommitted(t *testing.T) {
 	d := newDisk(t)
-	d.save(2, 1, 1, 2, 3)
+	d.save(2, 1, 1, 2, 3) // Save term 2, commit index 1, and entries 1 to 3.
 	d.log.Close()
 	var err error
 	d.log, err = New(Config{Logger: quiet, Dir: d.dir})
 	require.NoError(t, err)
-	found, err := d.log.Load(raftpb.Snapshot{}, 2)
+	found, err := d.log.Load(raftpb.Snapshot{}, 2) // The database has applied entry 2.
 	require.NoError(t, err)
 	require.Equal(t, raftpb.HardState{Term: 2, Commit: 2}, found.HardState)
 }

@@ -35,7 +35,9 @@ func (d *disk) snapshots() (names []string) {
 // RecordSnapshot has recorded it in the log, and the entries that were saved in between are kept.
 func TestSavesContinueWhileASnapshotIsWritten(t *testing.T) {
 	d := newDisk(t)
-	d.save(2, 3, 1, 2, 3)
+	d.save(2, 3, 1, 2, 3) // Save term 2, commit index 3, and entries 1 to 3.
+
+	// The snapshot has term 2 and index 3.
 	_, err := d.log.SaveSnapshotFile(at(2, 3))
 	require.NoError(t, err)
 	d.save(2, 4, 4)
@@ -49,7 +51,7 @@ func TestSavesContinueWhileASnapshotIsWritten(t *testing.T) {
 	require.NoError(t, d.log.RecordSnapshot(file))
 	found = d.restart()
 	require.EqualValues(t, 3, found.Snapshot.Metadata.Index)
-	require.Len(t, found.Entries, 2)
+	require.Len(t, found.Entries, 2) // Entries 4 and 5 follow the snapshot.
 }
 
 // While a member is still writing the file of its own snapshot, a snapshot arrives from the leader. The
@@ -96,9 +98,9 @@ func TestALateSnapshotRecordDoesNotHideANewerSnapshot(t *testing.T) {
 }
 
 func TestOldSnapshotsArePurged(t *testing.T) {
-	d := newDiskOn(t, nil, 2)
+	d := newDiskOn(t, nil, 2) // A purge keeps two snapshots.
 	for i := uint64(1); i <= 5; i++ {
-		d.save(2, i, i)
+		d.save(2, i, i) // Save and commit entry i in term 2.
 		d.saveSnapshot(2, i)
 	}
 	require.Len(t, d.snapshots(), 5, "a save does not wait for a purge")
@@ -107,12 +109,13 @@ func TestOldSnapshotsArePurged(t *testing.T) {
 		"old snapshots are purged, and the newest stay")
 }
 
-// A restart needs the newest valid snapshot. The purge must keep it even if there are newer snapshots
-// that the log has not recorded or not committed.
+// A restart needs the newest valid snapshot, which is the one at index 2. The purge must keep it and all newer
+// ones (invariant D4 of Log). The snapshot at index 3 is not valid because the log has not recorded it, and
+// the one at index 100 is not valid until it is committed.
 func TestThePurgeKeepsTheValidSnapshot(t *testing.T) {
-	d := newDiskOn(t, nil, 1)
+	d := newDiskOn(t, nil, 1) // A purge normally keeps only one snapshot.
 	for i := uint64(1); i <= 2; i++ {
-		d.save(2, i, i)
+		d.save(2, i, i) // Save and commit entry i in term 2.
 		d.saveSnapshot(2, i)
 	}
 	_, err := d.log.SaveSnapshotFile(at(2, 3))
@@ -122,16 +125,17 @@ func TestThePurgeKeepsTheValidSnapshot(t *testing.T) {
 	require.Equal(t, []string{snap.FileName(2, 2), snap.FileName(2, 3), snap.FileName(5, 100)}, d.snapshots(), "D4")
 	require.EqualValues(t, 2, d.restart().Snapshot.Metadata.Index, "D4: a restart needs the snapshot at index 2")
 	d.saveSnapshot(5, 100)
-	d.save(5, 100)
+	d.save(5, 100) // This commits index 100.
 	require.NoError(t, d.log.Purge())
 	require.Equal(t, []string{snap.FileName(5, 100)}, d.snapshots())
 }
 
 // Databases at indexes 100 and 200 have been received, but their snapshots have not been saved yet. The purge
-// must keep the first database until the snapshot at 200 is committed.
+// must keep the first database until the snapshot at 200 is committed. HoldDB succeeds only if the database
+// still exists.
 func TestThePurgeKeepsNewerDatabases(t *testing.T) {
-	d := newDiskOn(t, nil, 1)
-	d.save(2, 1, 1)
+	d := newDiskOn(t, nil, 1) // A purge keeps one snapshot.
+	d.save(2, 1, 1)           // Save and commit entry 1 in term 2.
 	d.saveSnapshot(2, 1)
 	for _, index := range []uint64{100, 200} {
 		_, err := d.log.SaveDBFrom(strings.NewReader("a database"), index)
@@ -143,7 +147,7 @@ func TestThePurgeKeepsNewerDatabases(t *testing.T) {
 	require.NoError(t, first.Close())
 
 	d.saveSnapshot(5, 200)
-	d.save(5, 200)
+	d.save(5, 200) // This commits index 200.
 	require.NoError(t, d.log.Purge())
 	_, err = d.log.HoldDB(100)
 	require.ErrorIs(t, err, snap.ErrNoDBSnapshot,
@@ -154,13 +158,15 @@ func TestThePurgeKeepsNewerDatabases(t *testing.T) {
 // test removes the directory to check that KeepPurged returns the error of a failed purge.
 func TestThePurgeRunsEveryThirtySeconds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		d := newDiskOn(t, nil, 1)
+		d := newDiskOn(t, nil, 1) // A purge keeps one snapshot.
 		ended := make(chan error)
 		go func() { ended <- d.log.KeepPurged(t.Context()) }()
 		for i := uint64(1); i <= 3; i++ {
-			d.save(2, i, i)
+			d.save(2, i, i) // Save and commit entry i in term 2.
 			d.saveSnapshot(2, i)
 			synctest.Wait()
+
+			// There are now two snapshots, except in the first round.
 			require.Len(t, d.snapshots(), min(int(i), 2), fmt.Sprint("snapshot ", i))
 			time.Sleep(PurgeInterval - time.Second)
 			synctest.Wait()

@@ -237,6 +237,8 @@ func (r racingFS) ReadDir(dir string) ([]os.DirEntry, error) {
 	return entries, os.Remove(filepath.Join(dir, entries[0].Name()))
 }
 
+// The file system racingFS removes 1.wal right after the purge has listed the directory. The purge must
+// continue and remove 2.wal, because it is told to keep only one file.
 func TestPurgeToleratesAFileThatHasVanished(t *testing.T) {
 	dir := t.TempDir()
 	for _, name := range []string{"1.wal", "2.wal", "3.wal"} {

@@ -21,7 +21,8 @@ func handles(t *testing.T, path string) (n int) {
 	return n
 }
 
-// Every 30 seconds the purge tries to lock files that are in use, for as long as a member runs.
+// Every 30 seconds the purge tries to lock files that are in use. If a failed attempt left its file open, a
+// member would eventually run out of file descriptors. Only the handle that holds the lock may stay open.
 func TestAFailedLockLeavesNoFileOpen(t *testing.T) {
 	defer debug.SetGCPercent(debug.SetGCPercent(-1)) // the garbage collector would close unused files
 	dir, err := filepath.EvalSymlinks(t.TempDir())

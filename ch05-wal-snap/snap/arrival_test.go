@@ -152,8 +152,9 @@ func (m *member) consistentIndex() (index uint64) {
 	return index
 }
 
-// A member is killed between any two steps of installing a snapshot from the leader. After the
-// restart it has the complete old state or the complete new one (etcd #10219).
+// A member is killed between any two steps of installing a snapshot from the leader. After the restart it has
+// the complete old state or the complete new one (etcd #10219). The table arrival lists the steps, each with the
+// state expected after a kill that follows it. See S13 in final/REGRESSIONS.md.
 func TestRegression_S13_AMemberThatStopsWhileASnapshotArrives(t *testing.T) {
 	for last := range arrival {
 		t.Run(arrival[last].name, func(t *testing.T) {
@@ -169,8 +170,10 @@ func TestRegression_S13_AMemberThatStopsWhileASnapshotArrives(t *testing.T) {
 	}
 }
 
-// The test cuts the power before each disk call that a member makes while it installs a snapshot. After
-// a restart, the member must have either its complete old state or the complete new one.
+// The test cuts the power before each disk call that a member makes while it installs a snapshot. After a
+// restart, the member must have either its complete old state or the complete new one. The three numbers of a
+// state are the indexes of the snapshot, the database and the last entry. The member begins with entries 1 to 5
+// and no snapshot, and receives a snapshot at index 10.
 func TestPowerCutBeforeEveryCallWhileASnapshotArrives(t *testing.T) {
 	outcomes := map[reached]int{}
 	for _, loss := range []simdisk.Loss{simdisk.InOrder, simdisk.AnyOrder} {
@@ -258,7 +261,8 @@ func TestAReceivedDatabaseSurvivesAPowerCut(t *testing.T) {
 	}
 }
 
-// After Install the database survives a power failure at any later moment.
+// A member installs a snapshot at index 10 without interruption. If the power fails afterward, the member must
+// still have the database that came with the snapshot.
 func TestAnInstalledDatabaseSurvivesAPowerCut(t *testing.T) {
 	for seed := uint64(1); seed <= 10; seed++ {
 		m := lagging(t, seed)

@@ -129,6 +129,8 @@ func (p purged) TryLockFile(path string, flag int, perm os.FileMode) (fileutil.F
 	return f, err
 }
 
+// On the file system purged, a file is removed after HoldDB has opened it but before HoldDB gets its lock.
+// HoldDB must report the database as missing, although it got the lock.
 func TestAFilePurgedWhileItIsLockedIsNotHeld(t *testing.T) {
 	s := NewOn(purged{fileutil.OS}, quiet, t.TempDir())
 	receive(t, s, 7)
@@ -136,9 +138,9 @@ func TestAFilePurgedWhileItIsLockedIsNotHeld(t *testing.T) {
 	require.ErrorIs(t, err, ErrNoDBSnapshot, "a file purged while it is locked is not held: there is nothing to install")
 }
 
-// The apply loop is slow and is still installing snapshot 10 when snapshot 20 is saved. Snapshot 10 is
-// now obsolete, but its file must not be removed during the installation, because the member could not
-// continue without it (etcd #18055).
+// The apply loop is slow and is still installing snapshot 10 when snapshot 20 is saved. Snapshot 10 is now
+// obsolete, but its file must not be removed during the installation, because the member could not continue
+// without it (etcd #18055). See S14 in final/REGRESSIONS.md.
 func TestRegression_S14_ASecondSnapshotDoesNotRemoveTheFirstInUse(t *testing.T) {
 	dir := t.TempDir()
 	s := New(quiet, dir)
@@ -153,6 +155,8 @@ func TestRegression_S14_ASecondSnapshotDoesNotRemoveTheFirstInUse(t *testing.T) 
 	receive(t, s, 20)
 	require.NoError(t, s.ReleaseSnapDBs(20))
 	require.Equal(t, DBFileName(10)+" "+DBFileName(20), ls(t, dir), "S14: a file in use stays, 5 is removed")
+
+	// This purge tries to remove all but the newest database.
 	_, err = fileutil.PurgeOnce(fileutil.OS, dir, dbSuffix, 1)
 	require.NoError(t, err)
 	require.Equal(t, DBFileName(10)+" "+DBFileName(20), ls(t, dir), "S14: the purge keeps it, too")

@@ -38,6 +38,8 @@ func saved(t *testing.T) (*Snapshotter, string) {
 	return s, dir
 }
 
+// The helper saved writes snapshots at indexes 10, 20 and 30 (0x1e), all of term 1. Load returns the newest, and
+// Read returns the one in the given file. No temporary file may remain.
 func TestWhatWasSavedIsLoaded(t *testing.T) {
 	s, dir := saved(t)
 	got, err := s.Load()
@@ -61,6 +63,8 @@ func TestHigherTermIsNewer(t *testing.T) {
 	require.EqualValues(t, 25, got.Metadata.Index)
 }
 
+// The newest snapshot that saved writes is at index 30. Load must return it, although a directory is named like
+// a newer one.
 func TestADirectoryIsNotASnapshot(t *testing.T) {
 	s, dir := saved(t)
 	require.NoError(t, os.Mkdir(filepath.Join(dir, FileName(9, 99)), 0o700))
@@ -181,7 +185,8 @@ func TestAChecksumOfZeroIsValid(t *testing.T) {
 	require.Equal(t, rare, *got, "avoiding the zero checksum should not change the snapshot")
 }
 
-// The partial file that a crash in SaveSnap leaves behind must not be loaded as a snapshot.
+// The partial file that a crash in SaveSnap leaves behind must not be loaded as a snapshot. Load returns the
+// newest complete snapshot instead, which is at index 30.
 func TestAHalfWrittenSnapshotIsIgnored(t *testing.T) {
 	s, dir := saved(t)
 	require.NoError(t, os.WriteFile(filepath.Join(dir, TempPrefix+"."+FileName(1, 40)+".part"), []byte("half"), 0o600))

@@ -100,7 +100,7 @@ func TestAStreamHasTheAnnouncedLength(t *testing.T) {
 // the database's error, and later reads must fail.
 func TestAStreamCanBeClosedEarly(t *testing.T) {
 	for _, read := range []int{0, 1, 5000} {
-		synctest.Test(t, func(t *testing.T) { // waits until no goroutine is left
+		synctest.Test(t, func(t *testing.T) { // This fails if the stream leaks a goroutine.
 			db := database(100_000)
 			db.closing = errors.New("rollback failed")
 			s := NewDBStream(db)

@@ -139,7 +139,7 @@ func TestPowerCutWhileCreatingInAnExistingDirectory(t *testing.T) {
 	for calls := 0; ; calls++ {
 		created := false
 		for seed := range uint64(16) {
-			disk := newTestDisk(seed, -1)
+			disk := newTestDisk(seed, -1) // The disk stops after callsLeft calls; -1 means never.
 			require.NoError(t, disk.MkdirAll(testDir))
 			require.NoError(t, disk.SyncDir(filepath.Dir(testDir)))
 			disk.callsLeft = calls
@@ -151,6 +151,9 @@ func TestPowerCutWhileCreatingInAnExistingDirectory(t *testing.T) {
 			disk.Stop()
 			disk.callsLeft = -1
 			disk.PowerCut(simdisk.AnyOrder)
+
+			// Either there is no log and Create has not reported success, or the log opens. The argument false
+			// means that refusing to open it is not acceptable.
 			savedState{created: created}.check(t, on(disk, 2048), false)
 		}
 		if created {
@@ -165,7 +168,7 @@ func TestPowerCutWhileCreatingInAnExistingDirectory(t *testing.T) {
 // synced too.
 func TestParentDirectoriesSurviveAPowerCut(t *testing.T) {
 	for seed := range uint64(16) {
-		disk := newTestDisk(seed, -1)
+		disk := newTestDisk(seed, -1) // With -1, the disk never stops by itself.
 		dir := filepath.Join(testDir, "of", "its", "own")
 		w, err := on(disk, 2048).Create(dir, member)
 		require.NoError(t, err)
@@ -177,9 +180,9 @@ func TestParentDirectoriesSurviveAPowerCut(t *testing.T) {
 	}
 }
 
-// This test checks invariant 5. A process is killed before each of its disk calls, and the next process
-// reads the log. Then the power fails, before or after that process's first Save. Everything that it
-// read must still be there.
+// A process is killed before each of its disk calls, and the next process reads the log. Then the power fails,
+// before or after that process's first Save. Everything that the second process read must still be there
+// (invariant 5 of WAL).
 func TestWhatWasReadAfterAKillSurvivesAPowerCut(t *testing.T) {
 	whole := steadyDisk()
 	runLog(whole)
@@ -188,7 +191,7 @@ func TestWhatWasReadAfterAKillSurvivesAPowerCut(t *testing.T) {
 			disk := newTestDisk(seed<<32|uint64(calls), calls)
 			runLog(disk)
 			disk.Stop()
-			disk.callsLeft = -1
+			disk.callsLeft = -1 // From now on, the disk allows any number of calls.
 			disk.Restart()
 			where := on(disk, 2048)
 			if !where.Exist(testDir) {
@@ -283,14 +286,15 @@ func tornLog(t *testing.T, disk *testDisk) (path string, before []byte) {
 	return last.File, before
 }
 
-// The test cuts the power before each disk call of Repair, and after the last one. Whenever the segment
-// has been truncated, the backup copy must hold its old content. Once Repair has returned, both the
-// copy and the truncation must survive.
+// The log holds entry 1 and a torn entry 2. The test cuts the power before each disk call of Repair, and after
+// the last one. Whenever the segment has been truncated, the backup copy must hold its old content. Once Repair
+// has returned, both the copy and the truncation must survive. In every case, the next start must find entry 1
+// and extend the segment to its full 4,096 bytes again.
 func TestPowerCutDuringRepairLeavesACopyOrTheOriginal(t *testing.T) {
 	for calls := 0; ; calls++ {
 		done := false
 		for seed := range uint64(20) {
-			disk := newTestDisk(seed, -1)
+			disk := newTestDisk(seed, -1) // The disk stops after callsLeft calls; -1 means never.
 			path, before := tornLog(t, disk)
 			disk.callsLeft = calls
 			report, err := on(disk, 4096).Repair(testDir)

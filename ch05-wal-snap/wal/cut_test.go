@@ -26,7 +26,8 @@ func cutLog(t *testing.T) *WAL {
 	return w
 }
 
-// When a segment is full, the log continues in a new one (book §5.1.5).
+// When a segment is full, the log continues in a new one (book §5.1.5). The helper cutLog saves entries 1 to 10,
+// and every two of them fill a segment.
 func TestFullSegmentIsCut(t *testing.T) {
 	w := cutLog(t)
 	names, err := readWalNames(w.lg, w.disk, w.dir)
@@ -40,8 +41,8 @@ func TestFullSegmentIsCut(t *testing.T) {
 	require.NoError(t, err)
 	require.Len(t, c.ents, 10)
 
-	// Check invariant 3. Also check that each segment begins with the checksum, metadata and state that
-	// make it readable without the older segments.
+	// Only the last segment may end in zeros (invariant 3 of WAL). Each segment must begin with the checksum,
+	// metadata and state that make it readable without the older segments.
 	kinds := map[string][]string{}
 	ends := map[string]int64{}
 	require.NoError(t, Scan(quiet, w.dir, func(l Location, rec walpb.Record) error {
@@ -66,6 +67,8 @@ func TestFullSegmentIsCut(t *testing.T) {
 	}
 }
 
+// The log holds entries 1 to 10 in six segments, which begin at indexes 0, 3, 5, 7, 9 and 11. Opening it at a
+// snapshot at index 6 needs and locks only the last four.
 func TestOpeningAtASnapshotReadsOnlyLaterSegments(t *testing.T) {
 	w := cutLog(t)
 	require.NoError(t, w.SaveSnapshot(walpb.Snapshot{Index: 6, Term: 1}))
@@ -86,7 +89,7 @@ func TestOpeningAtASnapshotReadsOnlyLaterSegments(t *testing.T) {
 }
 
 // The log has six segments, which begin at indexes 0, 3, 5, 7, 9 and 11. The purge may remove only those that
-// ReleaseLockTo has unlocked (invariant 4). The function left runs a purge and returns the remaining
+// ReleaseLockTo has unlocked (invariant 4 of WAL). The function left runs a purge and returns the remaining
 // segments.
 func TestPurgeRemovesOnlyReleasedSegments(t *testing.T) {
 	w := cutLog(t)
@@ -103,6 +106,8 @@ func TestPurgeRemovesOnlyReleasedSegments(t *testing.T) {
 	require.NoError(t, w.ReleaseLockTo(6))
 	require.Equal(t, []segmentName{{2, 5}, {3, 7}, {4, 9}, {5, 11}}, left(),
 		"reading from 6 needs the segment that begins at 5")
+
+	// Although a segment begins at 7, the one before it stays locked, because it may hold the snapshot's record.
 	require.NoError(t, w.ReleaseLockTo(7))
 	require.Len(t, left(), 4, "one more than needed is kept")
 	require.NoError(t, w.ReleaseLockTo(1000))

@@ -248,8 +248,10 @@ func (s sampleLog) withChange(segment int, change func(b []byte)) []byte {
 	return b
 }
 
-// TestDamageMatrixOfASmallLog damages a small log at every byte, including a few bytes past its end. At
-// each byte it truncates the file, zeroes the rest of the file, zeroes the byte, and flips each bit.
+// TestDamageMatrixOfASmallLog damages a small log at every byte, including a few bytes past its end. At each
+// byte it truncates the file, zeroes the rest of the file, zeroes the byte, and flips each bit (or fewer, with
+// -damage.bits). Each call of try checks that opening the log either fails or returns a prefix of its entries,
+// and that CheckComplete reports any lost entries.
 func TestDamageMatrixOfASmallLog(t *testing.T) {
 	testenv.Long(t)
 	w := newLog(t, 4096)
@@ -268,6 +270,8 @@ func TestDamageMatrixOfASmallLog(t *testing.T) {
 		}
 	}
 	t.Logf("the small log\n%s", m.table())
+
+	// Each of these outcomes must have occurred at least once, or the test would not cover it.
 	m.requireOutcomes(whole, wholeRepair, stateLost, shortReported,
 		refusedHead, refusedCRC, refusedShape, refusedWrongType)
 }
@@ -304,6 +308,8 @@ func TestDamageMatrixOfALargeLog(t *testing.T) {
 		}
 	}
 	t.Logf("the large log\n%s", m.table())
+
+	// Each of these outcomes must have occurred at least once, or the test would not cover it.
 	m.requireOutcomes(shortReported, refusedHead, refusedCRC, refusedShape)
 }
 

@@ -57,7 +57,9 @@ func dropPrivileges() error {
 	return syscall.Setuid(unprivilegedUID)
 }
 
-// The member was started as the wrong user and cannot access the log. Each error must name the path.
+// The member was started as the wrong user and cannot access the log. Each error must name the path. The parent
+// process creates the log and removes the permissions. Then asChild runs the test again in an unprivileged child
+// process, and returns true only there.
 func TestPermissionErrorsNameThePath(t *testing.T) {
 	dir := childDir(t)
 	if os.Getenv("WAL_TEST_DIR") == "" {

@@ -124,8 +124,8 @@ func TestAPathWithoutALogIsAnError(t *testing.T) {
 	require.ErrorIs(t, err, ErrFileNotFound)
 }
 
-// When the disk is full, Save returns an error and so does every later Save. Once space has been freed,
-// a restarted member must find everything that was acknowledged.
+// When the disk is full, Save returns an error and so does every later Save (invariant 2 of WAL). Once space has
+// been freed, a restarted member must find everything that was acknowledged.
 func TestAFullDiskLosesNothingAcknowledged(t *testing.T) {
 	for capacity := int64(2000); capacity <= 20_000; capacity += 500 {
 		disk := steadyDisk()
@@ -144,7 +144,7 @@ func TestAFullDiskLosesNothingAcknowledged(t *testing.T) {
 				"invariant 2: the sync is not repeated")
 			w.Close()
 		}
-		disk.SetCapacity(0)
+		disk.SetCapacity(0) // A capacity of 0 removes the limit.
 		if w == nil {
 			w, err := on(disk, 2048).Create(testDir, member)
 			require.NoError(t, err, "Create should succeed once space has been freed")
@@ -171,7 +171,7 @@ func TestFreedSpaceIsUsedByTheNextCut(t *testing.T) {
 	left, err := disk.ReadDir(testDir)
 	require.NoError(t, err)
 	require.Len(t, left, 1, "the partly preallocated file should have been removed")
-	disk.SetCapacity(0)
+	disk.SetCapacity(0) // A capacity of 0 removes the limit.
 	for i := uint64(1); i <= 8; i++ {
 		require.NoError(t, w.Save(state(1, 1, i-1), []raftpb.Entry{bigEntry(i, 1, 1000)}),
 			"Save should succeed once space has been freed")

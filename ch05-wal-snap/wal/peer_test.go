@@ -36,7 +36,7 @@ func TestEtcdAndThisPackageLockEachOtherOut(t *testing.T) {
 	_, err = Open(quiet, dir, walpb.Snapshot{})
 	require.ErrorIs(t, err, fileutil.ErrLocked, "etcd should hold the lock")
 	require.ErrorContains(t, err, lastSegment(t, dir))
-	// Its first HardState is synced when it becomes a candidate.
+	// Wait until etcd has saved term 2, the term of its first election, so that its log is not empty.
 	require.Eventually(t, func() bool {
 		c, err := peek(dir)
 		return err == nil && c.state.Term >= 2
@@ -98,7 +98,7 @@ func TestEtcdStartsOnALogThatWeExtended(t *testing.T) {
 	after, err := reopen(dir)
 	require.NoError(t, err, etcd.Log())
 	require.Greater(t, after.state.Term, last.Term, "etcd was elected in a new term on our log\n%s", etcd.Log())
-	require.Greater(t, len(after.ents), len(c.ents)+40)
+	require.Greater(t, len(after.ents), len(c.ents)+40) // As the new leader, etcd has added an entry.
 }
 
 // putX returns the protobuf encoding of an InternalRaftRequest with ID 1 that puts value under key "x".

@@ -14,13 +14,15 @@ import (
 	"insideetcd/ch05-wal-snap/wal/walpb"
 )
 
-// This test checks the example in the package comment.
+// This is the example in the package comment. The low bytes of the length field hold the length (0x1f), and the
+// top byte is 0x80 plus the number of padding bytes.
 func TestRecordOf31BytesTakesOneByteOfPadding(t *testing.T) {
 	field, pad := encodeFrameSize(31)
 	require.Equal(t, 1, pad)
 	require.Equal(t, uint64(0x81_00_00_00_00_00_00_1f), field)
 
-	data := make([]byte, 31-2-6-2) // type, a checksum of five bytes, tag and length of the data
+	// Of the 31 bytes, the type takes 2, the checksum takes 6, and the data's tag and length take 2.
+	data := make([]byte, 31-2-6-2)
 	frame, _ := appendFrame(nil, 0, MetadataType, bytesMessage(data))
 	require.Equal(t, "1f00000000000081", hex.EncodeToString(frame[:8]))
 	require.Len(t, frame, 8+32)
@@ -55,8 +57,11 @@ func TestFrameSizeRoundTrips(t *testing.T) {
 // The crc and snapshot records that begin every etcd log must have the same bytes as in etcd.
 func TestFramesHaveEtcdsBytes(t *testing.T) {
 	b := appendEmptyFrame(nil, 0, CrcType)
+
+	// The three parts are the length field, the record (type 4, checksum 0), and four bytes of padding.
 	require.Equal(t, "0400000000000084"+"08041000"+"00000000", hex.EncodeToString(b))
 
+	// The bytes 08 00 10 00 encode a snapshot with index 0 and term 0.
 	b, crc := appendFrame(nil, 0, SnapshotType, walpb.Snapshot{})
 	require.Equal(t, crc32.Checksum([]byte{0x08, 0, 0x10, 0}, castagnoli), crc)
 	rec, err := walpb.Record{Type: SnapshotType, Crc: crc, Data: []byte{0x08, 0, 0x10, 0}}.Marshal()

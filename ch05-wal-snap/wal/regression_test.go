@@ -66,12 +66,13 @@ func (v damagedLog) entriesBefore(at int) int { return v.recordsBefore(at, Entry
 // headRecords is the number of records that every segment must begin with: crc and metadata.
 const headRecords = 2
 
-// J1 (PR #15069): A log that is truncated at some byte, or zeroed from that byte on, must open without
-// an operator's help, after a repair if necessary. It must keep every entry before that byte.
+// A log that is truncated at some byte, or zeroed from that byte on, must open without an operator's help, after
+// a repair if necessary. It must keep every entry before that byte. The exception is damage to the first three
+// records (crc, metadata and snapshot), which Create has synced. See J1 in final/REGRESSIONS.md.
 func TestRegression_J1_CutOrZeroAtEveryByte(t *testing.T) {
 	testenv.Long(t)
 	v := newDamagedLog(t, 6)
-	headEnd := 0 // first byte after crc and metadata, without padding
+	headEnd := 0 // The head is the crc and metadata records, without their final padding.
 	for n := 0; n < headRecords; headEnd++ {
 		n = v.recordsBefore(headEnd + 1)
 	}
@@ -120,8 +121,8 @@ func requireWritable(t *testing.T, dir string, entries int) {
 	require.Len(t, c.ents, entries+1)
 }
 
-// J1: The test zeroes each sector in turn. The log may drop its tail if the sector reaches the last
-// record, which might not have been acknowledged. Otherwise it must refuse to open.
+// The test zeroes each sector in turn. If the sector overlaps the last record, which might not have been
+// acknowledged, the log may drop its tail. Otherwise it must refuse to open. See J1 in final/REGRESSIONS.md.
 func TestRegression_J1_LoseEverySector(t *testing.T) {
 	v := newDamagedLog(t, 30)
 	last := v.records[len(v.records)-1]
@@ -143,7 +144,8 @@ func TestRegression_J1_LoseEverySector(t *testing.T) {
 	}
 }
 
-// J1: a large last record that lost a sector in its middle is torn.
+// A large last record with a zeroed sector in its middle looks like an interrupted write, so the next start must
+// remove it and keep entry 1. See J1 in final/REGRESSIONS.md.
 func TestRegression_J1_LastRecordLostASector(t *testing.T) {
 	w := newLog(t, DefaultSegmentBytes)
 	require.NoError(t, w.Save(state(1, 1, 0), []raftpb.Entry{entry(1, 1)}))
@@ -171,7 +173,8 @@ func TestRegression_J1_FlippedByteRefuses(t *testing.T) {
 			continue // This looks like a lost tail, which TestRegression_J1_CutOrZeroAtEveryByte covers.
 		}
 		c, report, err := start(v.with(t, damaged))
-		// The byte is in padding, or it follows the last record and looks like the start of a torn one.
+		// The log may open only if the byte is in padding, or if it follows the last record and looks like the
+		// start of a torn one. Either way, all six entries must remain.
 		if err == nil {
 			require.True(t, !report.Repaired || at >= v.end(),
 				"flipped byte %d cut the log off at %d", at, report.Offset)
@@ -181,7 +184,8 @@ func TestRegression_J1_FlippedByteRefuses(t *testing.T) {
 		var damage *DamageError
 		require.ErrorAs(t, err, &damage, "flipped byte %d", at)
 		require.False(t, damage.Torn)
-		// The first checksum cannot be verified, so damage there is reported at the next record.
+		// The error must not point past the flipped byte. The first record is exempt, because it only sets the
+		// running checksum, so damage to it may be noticed only at the second record.
 		if at >= int(v.records[1].Offset) {
 			require.LessOrEqual(t, int(damage.Offset), at)
 		}
@@ -203,7 +207,8 @@ func TestRegression_J1_EarlierSegmentIsNeverRepaired(t *testing.T) {
 	require.Equal(t, path, damage.File)
 }
 
-// J2 (#14127): Every record that can be written must be readable. etcd 3.4 reads at most 10 MB.
+// Every record that can be written must be readable. etcd 3.4 reads at most 10 MB. See J2 in
+// final/REGRESSIONS.md.
 func TestRegression_J2_RecordOfAnySizeIsReadAgain(t *testing.T) {
 	w := newLog(t, DefaultSegmentBytes)
 	huge := bigEntry(1, 1, 12_000_000)
@@ -214,7 +219,8 @@ func TestRegression_J2_RecordOfAnySizeIsReadAgain(t *testing.T) {
 	require.Equal(t, []raftpb.Entry{huge, entry(2, 1)}, c.ents)
 }
 
-// J2: A damaged length field must not make the decoder allocate as much memory as it claims.
+// If a damaged length field claims a huge record, the decoder must not allocate memory for all of it. See J2 in
+// final/REGRESSIONS.md.
 func TestRegression_J2_MemoryIsBoundedByTheFile(t *testing.T) {
 	const fileBytes = 1 << 20
 	good := appendEmptyFrame(nil, 0, CrcType)
@@ -239,12 +245,15 @@ func TestRegression_J2_MemoryIsBoundedByTheFile(t *testing.T) {
 	}
 }
 
-// J3 (#11918, #15043): Every way of reading a log verifies the checksums and reports where one is
-// wrong.
+// Every way of reading a log verifies the checksums and reports where one is wrong. See J3 in
+// final/REGRESSIONS.md.
 func TestRegression_J3_ChecksumErrorNamesFileAndOffset(t *testing.T) {
 	w := cutLog(t)
 	require.NoError(t, w.Close())
-	target := locate(t, w.dir)[3+4+3] // an entry of the second segment
+
+	// Damage the first entry of the second segment. The first segment has 3+4 records, and the second begins
+	// with 3 more: crc, metadata and state.
+	target := locate(t, w.dir)[3+4+3]
 	b := readFile(t, target.File)
 	b[target.Offset+100] ^= 1
 	require.NoError(t, os.WriteFile(target.File, b, 0o600))
@@ -263,8 +272,8 @@ func TestRegression_J3_ChecksumErrorNamesFileAndOffset(t *testing.T) {
 	}
 }
 
-// J5: a log that was cut off between two records looks complete. Only the commit index and the
-// database show that entries are missing.
+// A log that was cut off between two records looks complete. Only the commit index and the database show that
+// entries are missing. See J5 in final/REGRESSIONS.md.
 func TestRegression_J5_ATailLostAtARecordBoundaryIsReported(t *testing.T) {
 	v := newDamagedLog(t, 6)
 	entry6 := v.records[len(v.records)-2]
@@ -274,6 +283,8 @@ func TestRegression_J5_ATailLostAtARecordBoundaryIsReported(t *testing.T) {
 	last := c.ents[len(c.ents)-1].Index
 	require.EqualValues(t, 5, last)
 
+	// The arguments are the log's last index, the commit index, and the last index that the database has
+	// applied.
 	require.NoError(t, CheckComplete(last, c.state.Commit, 5))
 	err = CheckComplete(last, c.state.Commit, 6)
 	require.ErrorIs(t, err, ErrLostEntries)

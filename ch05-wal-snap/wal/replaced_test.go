@@ -20,6 +20,9 @@ func TestEntriesReplacedByASnapshotDoNotReturn(t *testing.T) {
 		}
 		return ents
 	}
+
+	// Each row saves its records in order, and then reads the log from the snapshot at5. The HardState named
+	// covered commits index 5, which makes that snapshot valid.
 	at5 := walpb.Snapshot{Index: 5, Term: 3}
 	covered := state(3, 0, 5)
 	for _, row := range []struct {

@@ -21,7 +21,8 @@ func join(parts ...[]byte) []byte { return bytes.Join(parts, nil) }
 // only if a part of it is missing (T1), nothing but zeros follows it (T2), and its remaining lengths agree
 // with each other (T3). The last column names the condition that decides the case.
 func TestIsTornEntry(t *testing.T) {
-	// The record begins at a sector boundary, so its length field is in the previous sector.
+	// A frame is a length field of 8 bytes followed by the record. This offset puts the length field at the end
+	// of one sector, and the record at the start of the next.
 	const offset = 1024 - 8
 	frame := frameOf(1600)
 	end := len(bytes.TrimRight(frame, "\x00")) // where the record ends and its padding begins
@@ -76,7 +77,8 @@ func TestRecordCutAnywhereIsTorn(t *testing.T) {
 	}
 }
 
-// A single flipped bit never makes a record look torn.
+// A single flipped bit must not make a record look torn. The exception, which undecidable detects, is a flip
+// that turns the record's last nonzero byte into zero, because that looks exactly like a lost tail.
 func TestFlippedBitIsNotATear(t *testing.T) {
 	for _, size := range []int{1, 13, 130, 1600} {
 		frame := frameOf(size)

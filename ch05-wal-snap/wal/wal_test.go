@@ -107,6 +107,8 @@ func TestOpenNamesWhatIsMissing(t *testing.T) {
 	_, err = Open(quiet, w.dir, walpb.Snapshot{})
 	require.ErrorIs(t, err, ErrFileNotFound)
 	require.ErrorContains(t, err, fmt.Sprintf("%s is followed by %s", names[1], names[3]))
+
+	// Reading from the empty snapshot starts at index 0, which was in the first segment.
 	require.NoError(t, os.Remove(w.path(names[0])))
 	_, err = Open(quiet, w.dir, walpb.Snapshot{})
 	require.ErrorContains(t, err, "index 0 is needed")
@@ -180,8 +182,9 @@ func TestOpenWaitsForALockHeldByAChildProcess(t *testing.T) {
 	require.NoError(t, again.Close())
 }
 
-// The log grows past a snapshot whose HardState was never written. The snapshot's record is then in a
-// segment that a start from that snapshot would not read, so the snapshot must not be offered.
+// A member records a snapshot at index 20, but stops before it saves the HardState that commits it. After a
+// restart, it saves entries 1 to 30 instead. Reading from index 20 would now skip the first segment, which holds
+// the snapshot's record, so ValidSnapshotEntries must list only the empty snapshot.
 func TestAnUncommittedSnapshotIsNotOfferedOnceTheLogHasPassedIt(t *testing.T) {
 	w := newLog(t, 4096)
 	require.NoError(t, w.SaveSnapshot(walpb.Snapshot{Index: 20, Term: 1}))
@@ -219,6 +222,8 @@ func (g *growing) ReadAt(b []byte, off int64) (int, error) {
 	return n, err
 }
 
+// A reader that races with the log's writer may see zeros in place of one record, but see the records after it.
+// The type growing shows such a hole on the first read only. The decoder must read again and find every record.
 func TestAGrowingLogIsNotReportedAsDamaged(t *testing.T) {
 	dir := smallLog(t, 5)
 	records := locate(t, dir)
@@ -311,7 +316,7 @@ func TestSegmentOfAnotherMemberIsRefused(t *testing.T) {
 // otherwise does not sync (book §5.1.4).
 func TestOneSaveSyncsOnce(t *testing.T) {
 	disk := steadyDisk()
-	w, err := on(disk, 0).Create(testDir, member)
+	w, err := on(disk, 0).Create(testDir, member) // A segment size of 0 means the default.
 	require.NoError(t, err)
 	defer w.Close()
 	hundred := make([]raftpb.Entry, 100)
@@ -349,13 +354,15 @@ func TestOneSaveSyncsOnce(t *testing.T) {
 	require.Equal(t, syncs+3, disk.count(simdisk.Datasync), "one save syncs once: a Commit that makes a snapshot valid is synced (invariant 6)")
 	syncs += 2
 
-	// With syncing turned off, another Save must not add to the three syncs above.
+	// With syncing turned off, another Save must not sync. Since syncs was just raised by 2, syncs+1 is the
+	// same total as in the previous check.
 	w.SetUnsafeNoFsync()
 	require.NoError(t, w.Save(state(3, 3, 102), []raftpb.Entry{entry(103, 3)}))
 	require.Equal(t, syncs+1, disk.count(simdisk.Datasync))
 }
 
-// E2: Every write of a large batch, except for the last, ends at a page boundary.
+// Every write of a large batch, except for the last, ends at a page boundary (invariant E2 in encoder.go). The
+// encoder must not keep a buffer as large as the batch.
 func TestLargeBatchesAreWrittenInPages(t *testing.T) {
 	disk := steadyDisk()
 	w, err := on(disk, 0).Create(testDir, member)

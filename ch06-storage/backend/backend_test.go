@@ -359,7 +359,9 @@ func TestMaxGrowthIsAnUpperBound(t *testing.T) {
 	}
 }
 
-// As long as the file is below the quota, no commit has to wait for readers.
+// As long as the file is below the quota, no commit has to wait for readers. A quota of 0 or less means none.
+// The test pretends that the file has reached the quota, or 2 GiB if that is more. Committing 100 changes of 1
+// MiB in total must then not move the memory map, which would have to wait for readers.
 func TestAddressSpaceSufficesForTheQuota(t *testing.T) {
 	for _, quota := range []int64{-1, 0, 10 << 20, 2 << 30, 8 << 30, 100 << 30} {
 		b := openTest(t, Config{Path: filepath.Join(t.TempDir(), "db"), MmapSize: MmapSizeFor(quota)})

@@ -35,10 +35,10 @@ var (
 
 const crashEntries = 40
 
-// TestRegression_S1_KilledAnywhere starts a process that applies a log to a store, with commits,
-// compactions and defragmentations. The process is killed with SIGKILL at a chosen step. The file must
-// then contain exactly the result of the entries up to its consistent index. A second process continues
-// and is killed at a random moment, and a third one finishes the log.
+// TestRegression_S1_KilledAnywhere starts a process that applies a log to a store, with commits, compactions and
+// defragmentations. The process is killed with SIGKILL at a chosen step. The file must then contain exactly the
+// result of the entries up to its consistent index. A second process continues and is killed at a random moment,
+// and a third one finishes the log. See S1 in final/REGRESSIONS.md.
 //
 //	go test ./ch06-storage/backend -run KilledAnywhere -v -crash.seeds 20 -crash.every 1
 func TestRegression_S1_KilledAnywhere(t *testing.T) {
@@ -53,6 +53,8 @@ func TestRegression_S1_KilledAnywhere(t *testing.T) {
 		t.Logf("seed %d: %d steps, %v after %s", seed, steps, run.counts, time.Since(begin).Round(time.Second))
 	}
 	t.Logf("%d logs of %d entries: %v", *crashSeeds, crashEntries, total)
+
+	// Both kinds of kill must have been tried: at a chosen step, and at a random moment.
 	require.Positive(t, total.atStep)
 	require.Positive(t, total.anytime)
 }

@@ -45,9 +45,10 @@ func (b *backend) isLocked() bool {
 	return true
 }
 
-// Changes made during a defragmentation must reach the copy, whether or not their keys were already copied.
-// The test runs the example in the comment on type defrag, and adds an empty, an unknown and a new bucket. Its
-// second pass closes the file before renaming it, as Windows requires.
+// Changes made during a defragmentation must reach the copy, whether or not their keys were already copied. Here
+// key a is deleted after it was copied, and key c is changed before it is copied. The database also has an empty
+// bucket, a bucket that the backend does not know, and a bucket that is created midway. The test's second pass
+// closes the file before renaming it, as Windows requires.
 func TestTheCopyCatchesUp(t *testing.T) {
 	for _, windows := range []bool{false, true} {
 		b := openTest(t, Config{Path: filepath.Join(t.TempDir(), "db"), DefragChunk: 4, LockTimeout: time.Nanosecond})
@@ -62,7 +63,7 @@ func TestTheCopyCatchesUp(t *testing.T) {
 		for _, key := range []string{"a", "b", "c"} {
 			b.put(BucketLease, key, "1")
 		}
-		b.defragSteps(t, 2)
+		b.defragSteps(t, 2) // The first step creates the copy, and the second copies a and b.
 		b.del(BucketLease, "a")
 		b.put(BucketLease, "c", "2")
 		b.write(func(tx BatchTx) { tx.UnsafeCreateBucket(BucketAlarm); tx.UnsafeSetConsistentIndex(7) })
@@ -80,8 +81,8 @@ func TestTheCopyCatchesUp(t *testing.T) {
 	}
 }
 
-// This test simulates a crash at every step of a defragmentation while writes continue. The data on
-// disk must always match the consistent index, and the index must never decrease.
+// This test simulates a crash at every step of a defragmentation while writes continue. The data on disk must
+// always match the consistent index, and the index must never decrease. See S3 in final/REGRESSIONS.md.
 func TestRegression_S3_CrashInDefragLosesNothingAndInventsNothing(t *testing.T) {
 	b := newTestBackend(t)
 	b.cfg.DefragChunk = 20
@@ -99,7 +100,7 @@ func TestRegression_S3_CrashInDefragLosesNothingAndInventsNothing(t *testing.T) 
 	var steps []string
 	onDisk := uint64(0)
 	b.crashPoint = func(step string) {
-		if step == "unlock" {
+		if step == "unlock" { // This step belongs to a write, not to the defragmentation.
 			return
 		}
 		assert.True(t, step == "chunk" || b.isLocked(), "writers should be locked out at step %q", step)
@@ -119,6 +120,8 @@ func TestRegression_S3_CrashInDefragLosesNothingAndInventsNothing(t *testing.T) 
 		done, err = b.DefragStep()
 		require.NoError(t, err)
 	}
+
+	// The defragmentation commits, copies three chunks, commits again, completes the copy and renames it.
 	wantSteps := []string{"commit", "committed", "chunk", "chunk", "chunk", "commit", "committed", "copied", "renamed"}
 	require.Equal(t, wantSteps, steps)
 	require.Equal(t, entry, onDisk)
@@ -140,6 +143,8 @@ func TestDefragFinishesDespiteAFastWriter(t *testing.T) {
 				b.seqPut(BucketKey, fmt.Sprintf("%04d", written), "x")
 			}
 		}
+
+		// The writer has to wait if the batch is still locked when a chunk is about to be written to the copy.
 		var waited []bool
 		b.crashPoint = func(step string) {
 			if step == "chunk" {
@@ -147,7 +152,7 @@ func TestDefragFinishesDespiteAFastWriter(t *testing.T) {
 			}
 		}
 		write(3)
-		b.defragSteps(t, 1)
+		b.defragSteps(t, 1) // This step only creates the copy. Each of the next three copies one pair.
 		for range 3 {
 			write(c.pairs)
 			b.defragSteps(t, 1)
@@ -194,18 +199,20 @@ func TestTheCopyIsSyncedOnlyForWritersAndAtTheEnd(t *testing.T) {
 			b.put(BucketLease, "a", "1")
 		}
 		b.defragSteps(t, 1)
-		if !theCopy.NoSync {
+		if !theCopy.NoSync { // Each step sets NoSync to say whether its commit skips the sync.
 			synced = append(synced, step)
 		}
 	}
 	require.Equal(t, []int{5, 7, steps}, synced)
+
+	// Once the copy has become the database, its commits must be synced.
 	require.NoError(t, b.Defrag())
 	require.False(t, b.db.NoSync)
 }
 
 // While a reader still has the old file open, Defrag waits for it, but other requests must not.
 func TestRequestsDoNotWaitForAReaderOfTheOldFile(t *testing.T) {
-	b := withLeases(t)
+	b := withLeases(t) // The lease bucket holds a=1, b=1 and c=1.
 	if b.closeToRename || initialMmap(b.cfg) == 0 {
 		t.Skip("on this system, replacing the file waits for readers")
 	}
@@ -232,7 +239,7 @@ func TestRequestsDoNotWaitForAReaderOfTheOldFile(t *testing.T) {
 func TestWaitingDefragmentationsShareOneRun(t *testing.T) {
 	for _, wantErr := range []error{nil, ErrNoSpaceForCopy} {
 		synctest.Test(t, func(t *testing.T) {
-			b := withLeases(t)
+			b := withLeases(t) // The lease bucket holds a=1, b=1 and c=1.
 			runs, resume := 0, make(chan struct{})
 			b.crashPoint = func(step string) {
 				if step == "renamed" {
@@ -248,6 +255,7 @@ func TestWaitingDefragmentationsShareOneRun(t *testing.T) {
 			}
 			synctest.Wait()
 
+			// Only runs that reach the rename are counted, so a second run that fails does not count.
 			wantRuns := 2
 			if wantErr != nil {
 				b.freeBytes, wantRuns = func(string) int64 { return -1 }, 1
@@ -261,7 +269,8 @@ func TestWaitingDefragmentationsShareOneRun(t *testing.T) {
 	}
 }
 
-// A defragmentation waits for an open transaction, so that it never commits half of one.
+// A defragmentation waits for an open transaction, so that it never commits half of one. See S3 in
+// final/REGRESSIONS.md.
 func TestRegression_S3_DefragWaitsForAnOpenTransaction(t *testing.T) {
 	b := newTestBackend(t)
 	b.ForceCommit()
@@ -280,8 +289,8 @@ func TestRegression_S3_DefragWaitsForAnOpenTransaction(t *testing.T) {
 	})
 }
 
-// A crash has left a partial copy behind. Neither the next start nor the next defragmentation may use
-// it.
+// A crash has left a partial copy behind. Neither the next start nor the next defragmentation may use it. See S5
+// in final/REGRESSIONS.md.
 func TestRegression_S5_LeftoverOfADefragIsNotUsed(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "with [a] *") // a name that a pattern would misread
 	require.NoError(t, os.Mkdir(dir, 0o700))
@@ -309,7 +318,8 @@ func TestRegression_S5_LeftoverOfADefragIsNotUsed(t *testing.T) {
 	require.NoError(t, again.Close())
 }
 
-// The database must be open with the same options before and after a defragmentation.
+// The database must be open with the same options before and after a defragmentation. See S5 in
+// final/REGRESSIONS.md.
 func TestRegression_S5_DefragKeepsTheOptions(t *testing.T) {
 	for _, cfg := range []Config{{}, {FreelistType: "map", UnsafeNoFsync: true, MmapSize: 1 << 30}} {
 		cfg.Path, cfg.Logger = filepath.Join(t.TempDir(), "db"), quiet
@@ -375,9 +385,9 @@ func TestFailedDefragLeavesEverythingInPlace(t *testing.T) {
 func TestTheDiskFillsDuringADefragmentation(t *testing.T) {
 	// After two steps, one chunk is still to be copied. After three, only the final step is left.
 	for _, steps := range []int{2, 3} {
-		b := withLeases(t)
+		b := withLeases(t) // The lease bucket holds a=1, b=1 and c=1.
 		b.defragSteps(t, steps)
-		b.batch.defrag.dst.MaxSize = 1
+		b.batch.defrag.dst.MaxSize = 1 // The copy cannot grow any further, as on a full disk.
 		b.put(BucketLease, "large", string(make([]byte, 1<<20)))
 		_, err := b.DefragStep()
 		require.ErrorContains(t, err, "failed, the file is unchanged")
@@ -391,11 +401,11 @@ func TestTheDiskFillsDuringADefragmentation(t *testing.T) {
 // A defragmentation gives up if its copy would leave less than DiskReserve bytes free. The same amount of free
 // space is enough if DiskReserve is 0, as it is when the member is not running.
 func TestTheCopyLeavesSpaceForWriters(t *testing.T) {
-	b := withLeases(t)
+	b := withLeases(t) // The lease bucket holds a=1, b=1 and c=1.
 	b.cfg.DiskReserve = 1000
 	require.Greater(t, freeBytes(b.cfg.Path), b.cfg.DiskReserve)
-	b.defragSteps(t, 2)
-	b.freeBytes = func(string) int64 { return b.cfg.DiskReserve + 1 } // The next chunk needs two bytes.
+	b.defragSteps(t, 2)                                               // These steps create the copy and copy a and b.
+	b.freeBytes = func(string) int64 { return b.cfg.DiskReserve + 1 } // Copying c=1 needs two bytes.
 	require.ErrorIs(t, b.Defrag(), ErrNoSpaceForCopy)
 	requireOnlyFile(t, b.cfg.Path)
 
@@ -405,7 +415,7 @@ func TestTheCopyLeavesSpaceForWriters(t *testing.T) {
 
 func TestClosingAbortsADefragmentation(t *testing.T) {
 	for _, end := range []func(*backend) error{(*backend).Close, (*backend).Abandon} {
-		b := withLeases(t)
+		b := withLeases(t) // The lease bucket holds a=1, b=1 and c=1.
 		b.defragSteps(t, 2)
 		require.NoError(t, end(b))
 		require.ErrorIs(t, b.Defrag(), ErrDefragStopped)
@@ -428,12 +438,15 @@ func requireOnlyFile(t *testing.T, path string) {
 // defragmentation nor the writers, and it still gets the state in which it began.
 func TestASnapshotOutlivesADefragmentation(t *testing.T) {
 	for _, stepsBefore := range []int{0, 1, 3} {
-		b := withLeases(t)
+		b := withLeases(t) // The lease bucket holds a=1, b=1 and c=1.
 		if b.closeToRename || initialMmap(b.cfg) == 0 {
 			t.Skip("on this system, replacing the file waits for readers")
 		}
 		b.oldFileTimeout = time.Millisecond
-		large := string(make([]byte, 3<<20)) // more than keepBlocks frees at a time
+
+		// A replaced file is shrunk in steps of 1 MiB. This value would be damaged if that began during the
+		// backup.
+		large := string(make([]byte, 3<<20))
 		b.put(BucketMeta, "large", large)
 		b.defragSteps(t, stepsBefore)
 		snapshot := b.Snapshot()
@@ -458,6 +471,8 @@ func TestASnapshotOutlivesADefragmentation(t *testing.T) {
 	}
 }
 
+// After the rename, Defrag waits for the open snapshot before it closes the old file. StopDefrag must return in
+// the meantime. If it waited too, the test would hang.
 func TestStopDefragDoesNotWaitForABackup(t *testing.T) {
 	b := withLeases(t)
 	if b.closeToRename || initialMmap(b.cfg) == 0 {

@@ -38,6 +38,8 @@ func limitFiles(size int64) {
 func TestFullDiskCrashesTheProcess(t *testing.T) {
 	run := crashRun{t: t, seed: 3, random: rand.New(rand.NewPCG(3, 1))}
 	path := filepath.Join(t.TempDir(), "db")
+
+	// The child process applies a log of crashEntries entries, but its files cannot exceed 24 KiB.
 	command, err := json.Marshal(crashCommand{Path: path, Seed: run.seed, Disk: 24 << 10})
 	require.NoError(t, err)
 	cmd := exec.Command(os.Args[0])
@@ -49,14 +51,18 @@ func TestFullDiskCrashesTheProcess(t *testing.T) {
 	require.NotContains(t, stderr.String(), "tx closed", "the panic names the disk, not later errors")
 	require.Contains(t, stderr.String(), "file too large")
 	require.Contains(t, stderr.String(), "free some space or repair the disk and restart")
+
+	// The method check compares the file with the log, and returns the index of the last applied entry.
 	index := run.check(path)
 	require.Less(t, index, uint64(crashEntries))
 	require.Positive(t, index)
-	run.process(path, 0, 0)
+	run.process(path, 0, 0) // This process has no size limit and is not killed.
 	require.EqualValues(t, crashEntries, run.check(path))
 }
 
-// If the copy does not fit on the disk, it is removed and the old file stays in use.
+// If the copy does not fit on the disk, it is removed and the old file stays in use. A child process applies a
+// log of crashEntries entries, limits its files to 12 KiB, and prints the result of Defrag. Afterward, the file
+// must still hold all those entries.
 func TestNoSpaceForADefragmentation(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "db")
 	command, err := json.Marshal(crashCommand{Path: path, Seed: 3, DefragIn: 12 << 10})

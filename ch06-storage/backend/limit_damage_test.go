@@ -57,6 +57,8 @@ func grown(t *testing.T, withFreelist bool) (path string) {
 	return path
 }
 
+// OpenFile accepts and describes an intact file, whether or not the file stores its freelist. The helper grown
+// writes 153 keys to a file with pages of 1,024 bytes, and deletes 40 of them.
 func TestUndamagedFilesPass(t *testing.T) {
 	for _, withFreelist := range []bool{true, false} {
 		f, err := OpenFile(grown(t, withFreelist), 0)
@@ -140,6 +142,7 @@ func TestDamageIsDescribed(t *testing.T) {
 	}{
 		{"not a database", func(*testing.T, []byte) []byte { return bytes.Repeat([]byte("no database"), 10_000) }, "invalid database"},
 		{"a few bytes", func(_ *testing.T, image []byte) []byte { return []byte("etcd") }, "invalid database"},
+		// In a meta page, byte 20 is part of the version, and byte 60 is in a field that the checksum covers.
 		{"both metas", func(_ *testing.T, image []byte) []byte { image[20]++; image[1024+20]++; return image }, "version mismatch"},
 		{"checksums", func(_ *testing.T, image []byte) []byte { image[60]++; image[1024+60]++; return image }, "checksum error"},
 		{"the end is missing", func(_ *testing.T, image []byte) []byte { return image[:len(image)/2] }, "its end is missing"},
@@ -147,6 +150,8 @@ func TestDamageIsDescribed(t *testing.T) {
 		{"kind of page", func(t *testing.T, image []byte) []byte { leaf(t, image)[8] = 8; return image }, "of kind 0x8"},
 		{"count", func(t *testing.T, image []byte) []byte { leaf(t, image)[11] = 0xff; return image }, "beyond the page's"},
 		{"overflow", func(t *testing.T, image []byte) []byte { leaf(t, image)[13] = 0xff; return image }, "pages after it, of"},
+		// A leaf element holds its flags at byte 0, its key's offset at 4, and its value's size at 12. A branch
+		// element holds its child's page number at byte 8.
 		{"offset of a key", func(t *testing.T, image []byte) []byte { leaf(t, image)[16+7] = 0xff; return image }, "beyond the page's"},
 		{"size of a value", func(t *testing.T, image []byte) []byte { leaf(t, image)[16+14] = 1; return image }, "beyond the page's"},
 		{"order of keys", func(t *testing.T, image []byte) []byte {
@@ -158,7 +163,7 @@ func TestDamageIsDescribed(t *testing.T) {
 			parent := branch(t, image)
 			last := parsePage(parent).count - 1
 			child := image[1024*parseElement(branchPage, last, parent[16*(1+last):]).child:]
-			child[parseElement(parsePage(child).kind, 0, child[16:]).at] = ' ' // before all digits
+			child[parseElement(parsePage(child).kind, 0, child[16:]).at] = ' ' // A space (0x20) sorts before 0 (0x30).
 			return image
 		}, "element 0: key 2030303030"},
 		{"a loop", func(t *testing.T, image []byte) []byte {
@@ -166,6 +171,8 @@ func TestDamageIsDescribed(t *testing.T) {
 			copy(p[16+8:16+16], p[:8])
 			return image
 		}, "is used twice"},
+		// The child's page number becomes more than 16 million, so the expected text is the start of that
+		// number.
 		{"a child that does not exist", func(t *testing.T, image []byte) []byte { branch(t, image)[16+10] = 0xff; return image }, "page 16"},
 		{"a bucket within a bucket", func(t *testing.T, image []byte) []byte { leaf(t, image)[16] = 1; return image }, "bucket within a bucket"},
 	} {
@@ -194,8 +201,8 @@ func TestADamagedFreelistIsRebuilt(t *testing.T) {
 		"too long":            func(list []byte, _ meta) { number.PutUint16(list[10:], 1000) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			path := grown(t, true)
-			want := pairsOf(t, path)
+			path := grown(t, true)   // The file stores its freelist, and has pages of 1,024 bytes.
+			want := pairsOf(t, path) // This is a hash of all pairs.
 			intact, err := checkFile(path)
 			require.NoError(t, err)
 			image, err := os.ReadFile(path)
@@ -303,9 +310,9 @@ func pairsOf(t *testing.T, path string, opened ...*backend) string {
 	return fmt.Sprintf("%08x", sum)
 }
 
-// If the power fails while the file is first created, the next Open creates it again. In each case, at most
-// the first cut bytes have reached the disk, and the rest is either missing or zero. A file that such a
-// failure cannot explain must be refused instead.
+// If the power fails while the file is first created, the next Open creates it again. In each case, nothing
+// beyond the offset named cut has reached the disk, so the rest of the file is either missing or zero. A file
+// that such a failure cannot explain must be refused instead.
 func TestATornNewFileIsCreatedAgain(t *testing.T) {
 	image := initialImage(os.Getpagesize())
 	path := filepath.Join(t.TempDir(), "db")
@@ -346,6 +353,7 @@ func TestATornNewFileIsCreatedAgain(t *testing.T) {
 // must accept the file.
 func TestLaterVersionsAreRefused(t *testing.T) {
 	for _, c := range []struct{ bucket, key, value, want string }{
+		// These two keys of etcd 3.5 are accepted, because the backend deletes them before they become stale.
 		{"meta", "term", "\x00\x00\x00\x00\x00\x00\x00\x02", ""},
 		{"meta", "confState", `{"voters":[1],"auto_leave":false}`, ""},
 		{"meta", "storageVersion", "3.6.0", "meta/storageVersion has been maintained since etcd 3.6"},

@@ -60,7 +60,7 @@ func TestKeysInAnyOrder(t *testing.T) {
 
 // The callback of UnsafeForEach may read from the same bucket, and must still be called once for each key.
 func TestReadsInsideForEach(t *testing.T) {
-	b := withLeases(t)
+	b := withLeases(t) // The lease bucket holds a=1, b=1 and c=1.
 	b.ForceCommit()
 	for name, tx := range map[string]ReadTx{"reader": b.ReadTx(), "batch": b.BatchTx()} {
 		for kind, read := range map[string]func(){

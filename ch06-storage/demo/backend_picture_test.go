@@ -28,9 +28,9 @@ func framesOf[State any](t *testing.T, play func(lang.Story) error) (map[string]
 	return states, strings.Join(strings.Fields(out.String()), " ") + " "
 }
 
-// In every frame, each record that a reader gets is drawn either in the buffer or in the file, but not in
-// both. Joining the two labels therefore gives the record's label once. The scene must also print those
-// records.
+// In every frame, each record that a reader gets is drawn either in the buffer or in the file, but not in both.
+// One of its two labels is therefore empty, and concatenating them gives the label that the reader gets. The
+// scene must also print those records.
 func TestTheBatchPictureHasEachRecordInOnePlace(t *testing.T) {
 	frames, printed := framesOf[batchFrame](t, playBackend)
 	for name, f := range frames {
@@ -40,6 +40,9 @@ func TestTheBatchPictureHasEachRecordInOnePlace(t *testing.T) {
 		}
 		require.Contains(t, printed, ": "+strings.Join(slices.Sorted(maps.Values(f.Read)), " ")+" ", name)
 	}
+
+	// The put of c=3, at revision 4, is the first write after a commit, so it is alone in the buffer. The frame
+	// of a reader that began before that put must be marked as Older.
 	require.Equal(t, batchRecords{4: "c=3"}, frames["put c=3"].Buffer)
 	require.True(t, frames["older reader"].Older)
 }
@@ -65,10 +68,15 @@ func TestThePagesPictureHasThePrintedPages(t *testing.T) {
 		require.Contains(t, printed, line+" ")
 		require.Equal(t, records, inLeaves)
 	}
+
+	// The power cut tears meta page 0, which transaction 6 wrote. Meta page 1 still points to the tree of
+	// transaction 5, whose root is page 13.
 	wantTrees := []bboltTree{{Meta: 1, Tx: 5, Root: 13, Current: true}, {Meta: 0, Tx: 6, Torn: true}}
 	require.Equal(t, wantTrees, frames["power cut"].Trees)
 }
 
+// Each frame of the picture shows the pages of a file. The file's size and the size in use, computed from those
+// pages, must appear in the text that the scene prints.
 func TestTheSizePictureMatchesTheOutput(t *testing.T) {
 	frames, printed := framesOf[struct {
 		Pages int

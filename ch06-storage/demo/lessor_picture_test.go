@@ -13,7 +13,8 @@ import (
 )
 
 // The scene prints one line for each frame, with the current time and the lease's expiry on the members S1 and
-// S2. The test rebuilds those three columns from the frame.
+// S2. The test rebuilds those three columns from the frame. A member without the lease prints "gone", and one
+// that is not the primary prints "never", because only the primary expires leases.
 func TestTheExpiriesDrawnAreThosePrinted(t *testing.T) {
 	var out strings.Builder
 	var picture lang.Picture
@@ -37,7 +38,7 @@ func TestTheExpiriesDrawnAreThosePrinted(t *testing.T) {
 		}
 		require.Equal(t, lines[i][1:], drawn, frame.Name)
 		require.Equal(t, strings.Contains(lines[i][0], "no quorum"), f.Refused, frame.Name)
-		require.Nil(t, f.Fault, frame.Name)
+		require.Nil(t, f.Fault, frame.Name) // Fault would mark a lease that ends too early or too late.
 
 		// A percent sign would be left over from a formatting mistake.
 		require.Regexp(t, `^[^%]+$`, frame.Sentence.EN+frame.Sentence.ZH)

@@ -25,8 +25,8 @@ func TestTheV2PictureMatchesTheResponses(t *testing.T) {
 			var f v2Frame
 			require.NoError(t, json.Unmarshal(frame.State, &f))
 			require.NotEmpty(t, frame.Sentence.EN, frame.Name)
-			require.Empty(t, f.Broken, frame.Name)
-			s := f.Stores[len(f.Stores)-1]
+			require.Empty(t, f.Broken, frame.Name) // Broken would name a part of the picture that is wrong.
+			s := f.Stores[len(f.Stores)-1]         // The last store is the one that handled the request.
 			var nodes []string
 			for _, n := range s.Nodes {
 				node := fmt.Sprintf("%s=%s (created %d, modified %d)", n.Path, n.Value, n.Created, n.Modified)

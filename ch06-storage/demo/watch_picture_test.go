@@ -31,6 +31,7 @@ func TestTheWatchersDrawnAreThoseCounted(t *testing.T) {
 		require.NoError(t, json.Unmarshal(frame.State, &f))
 		require.NotContains(t, frame.Sentence.EN+frame.Sentence.ZH, "%!")
 		if taken, isTake := strings.CutPrefix(lines[i][1], "client takes"); isTake {
+			// A compaction response has no key, so it is drawn as "@4" but printed as "CompactRevision 4".
 			require.Equal(t, taken, strings.ReplaceAll(waited, " @", " CompactRevision "),
 				"the client takes what was drawn as waiting")
 		}
@@ -38,6 +39,9 @@ func TestTheWatchersDrawnAreThoseCounted(t *testing.T) {
 		waited = ""
 		for _, w := range f.Watchers {
 			count[w.State]++
+
+			// No watcher may miss a revision or get one twice. A watcher is synced if the next revision that
+			// it needs has not been written yet.
 			require.Empty(t, slices.Concat(w.Lost, w.Twice), frame.Name)
 			require.Equal(t, w.State == "synced", w.Next > f.Rev, frame.Name)
 			for _, e := range w.Waiting {

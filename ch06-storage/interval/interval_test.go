@@ -62,7 +62,8 @@ func (w onWire) has(key string) bool {
 	return begin <= key && key < end
 }
 
-// TestContainsMatchesTheAPIsDefinition checks Contains for all keys of a small key space.
+// For every key of a small key space, Contains must agree with onWire.has, which implements the API's rules
+// for a key and a range end without using Interval.
 func TestContainsMatchesTheAPIsDefinition(t *testing.T) {
 	var space [][]byte
 	letters := []byte{0, 'a', 'b'}

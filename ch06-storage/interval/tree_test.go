@@ -50,8 +50,9 @@ func TestTreeDocExample(t *testing.T) {
 	require.Empty(t, tree.AppendContaining(nil, []byte("9")))
 }
 
-// The test makes the interval of c endless, without updating its ancestors. If a search fails to skip the
-// subtree that contains c, then c shows up in the result.
+// The intervals are a = [1, 2), b = [2, 3), c = [3, 4) and so on. The root is d, its left child is b, and c is
+// below b. The test makes c endless without telling its ancestors. The searches for 5 and 9 would therefore
+// find c if they entered the subtree of b, which they should skip.
 func TestASearchSkipsSubtreesThatEndBeforeTheKey(t *testing.T) {
 	var tree Tree[string]
 	for i, name := range []string{"a", "b", "c", "d", "e", "f", "g"} {
@@ -158,8 +159,9 @@ func visits(n *node[int], key []byte) int {
 }
 
 // The cost of a search must depend only on the tree's height and the number of results. The test counts
-// visited nodes instead of measuring time. In the tree apart, no intervals overlap, and in the tree nested,
-// each interval contains the next.
+// visited nodes instead of measuring time. No intervals overlap in the first tree, while in the second tree
+// each interval contains the next. The limits allow four visits for each level and two for each result,
+// because a child at which the search stops also counts as a visit.
 func TestASearchVisitsFewNodes(t *testing.T) {
 	const n = 1 << 14
 	var apart, nested Tree[int]

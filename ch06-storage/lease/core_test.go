@@ -98,8 +98,8 @@ func (m *model) demote() {
 	}
 }
 
-// TestCoreAgreesWithModel runs random operations on a core and on the model. After each one, it
-// compares their results and leases, and checks the core's invariants.
+// For each seed, randomLife runs 300 random operations on a core and on a simple model that keeps its leases
+// in a map. After each operation, it compares their results and leases, and checks the core's invariants.
 func TestCoreAgreesWithModel(t *testing.T) {
 	for seed := range uint64(300) {
 		if err := randomLife(seed, 300); err != nil {
@@ -213,8 +213,9 @@ func agree(c *core, m *model) error {
 	return nil
 }
 
-// The same entries must produce the same leases on the primary and on a follower, although only the
-// primary sees renewals (invariant 2).
+// The same entries must produce the same leases on the primary and on a follower, although only the primary
+// sees renewals (invariant 2 of core). Both members grant two leases, move the key b from lease 1 to lease 2,
+// apply a checkpoint that says that lease 2 has 77 s left, and revoke lease 1.
 func TestLeasesAreEqualOnAllMembers(t *testing.T) {
 	leader, follower := newCore(2), newCore(2)
 	leader.promote(start, 0)

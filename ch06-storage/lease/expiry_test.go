@@ -28,13 +28,16 @@ func after(d time.Duration) time.Time { return start.Add(d) }
 // The lessor does not revoke an expired lease itself, but offers it to the server for revocation. The method
 // expired returns the offers that are due, up to a limit, which is 10 here.
 func TestALeaseIsOfferedAtItsExpiryAndNotBefore(t *testing.T) {
-	c := primaryWith(t, 1, 10)
+	c := primaryWith(t, 1, 10) // Lease 1 has a TTL of 10 s.
 	require.Empty(t, c.expired(after(10*time.Second-1), 10))
 	require.False(t, c.isExpired(1, after(10*time.Second-1)))
 	require.True(t, c.isExpired(1, after(10*time.Second)))
 	require.Equal(t, []ID{1}, ids(c.expired(after(10*time.Second), 10)))
 }
 
+// Leases 1 and 2 both have a TTL of 10 s. Lease 1 is renewed at 9 s, so it expires at 19 s, and at 18 s only
+// lease 2 has expired. The method expired returns the leases that are due to be offered for revocation, at
+// most 10 here.
 func TestARenewalMovesTheExpiry(t *testing.T) {
 	c := primaryWith(t, 2, 10)
 	ttl, err := c.renew(1, after(9*time.Second), false)
@@ -46,17 +49,19 @@ func TestARenewalMovesTheExpiry(t *testing.T) {
 
 // An expired lease is offered to the server for revocation every three seconds, until it has been revoked.
 func TestAnOfferIsRepeatedEvery3Seconds(t *testing.T) {
-	c := primaryWith(t, 1, 10)
+	c := primaryWith(t, 1, 10) // Lease 1 has a TTL of 10 s.
 	for at := 10 * time.Second; at < 40*time.Second; at += retryInterval {
-		require.Empty(t, c.expired(after(at-1), 10))
+		require.Empty(t, c.expired(after(at-1), 10)) // At most 10 offers are returned.
 		require.Equal(t, []ID{1}, ids(c.expired(after(at), 10)), "at %v", at)
 	}
 	require.NoError(t, c.revoke(1))
 	require.Empty(t, c.expired(after(time.Hour), 10))
 }
 
+// Each call to expired may offer two leases for revocation. A lease that has been offered is due again 3 s
+// later, so it moves behind the leases that have not been offered yet.
 func TestLeasesAreOfferedInTheOrderOfTheirExpiry(t *testing.T) {
-	c := primaryWith(t, 5, 10) // 1..5 at 10 s
+	c := primaryWith(t, 5, 10) // Leases 1 to 5 all expire at 10 s.
 	require.Equal(t, []ID{1, 2}, ids(c.expired(after(10*time.Second), 2)))
 	// 1 and 2 are offered again only after 3, 4 and 5, although they still exist.
 	require.Equal(t, []ID{3, 4}, ids(c.expired(after(14*time.Second), 2)))
@@ -66,7 +71,7 @@ func TestLeasesAreOfferedInTheOrderOfTheirExpiry(t *testing.T) {
 // No lease expires on a member that is not the primary, not even one granted while it was a follower.
 func TestWithoutPromotionNothingExpires(t *testing.T) {
 	c := newCore(2)
-	grantMany(t, c, 3, 2)
+	grantMany(t, c, 3, 2) // Leases 1 to 3 have a TTL of 2 s.
 	century := after(100 * 365 * 24 * time.Hour)
 	require.Empty(t, c.expired(century, 10))
 	require.False(t, c.isExpired(1, century))
@@ -74,6 +79,7 @@ func TestWithoutPromotionNothingExpires(t *testing.T) {
 	require.ErrorIs(t, err, ErrNotPrimary)
 	require.Equal(t, Forever, c.all(start)[0].Remaining)
 
+	// A promotion starts the TTL of 2 s, and adds the given extension of 1 s.
 	c.promote(century, time.Second)
 	require.Equal(t, 3*time.Second, c.all(century)[0].Remaining)
 	c.demote()
@@ -92,6 +98,8 @@ func TestAPromotionRenewsEveryLease(t *testing.T) {
 
 	c.promote(after(22*time.Second), 2*time.Second) // This revives the expired lease.
 	require.False(t, c.isExpired(1, after(22*time.Second)))
+
+	// The offer to revoke the lease would have been repeated at 24 s, but the promotion has withdrawn it.
 	require.Empty(t, c.expired(after(25*time.Second), 10))
 	_, err := c.renew(1, after(25*time.Second), false)
 	require.NoError(t, err)
@@ -143,6 +151,7 @@ func TestTheLongestTTLDoesNotOverflow(t *testing.T) {
 	require.Empty(t, c.expired(now.Add(time.Duration(MaxTTL)*time.Second), 10))
 	require.Positive(t, c.all(now)[0].Remaining)
 
+	// A checkpoint above MaxTTL is capped, and a negative one is ignored. Either way, the lease gets MaxTTL.
 	c.setCheckpointInterval(time.Minute, now)
 	for _, remaining := range []int64{math.MaxInt64, math.MinInt64, -1} {
 		_, err := c.setRemaining(1, remaining, now)
@@ -175,6 +184,10 @@ func withInterval(t *testing.T, ttl int64) *core {
 
 // A checkpoint records how long a lease has left, so that the next primary does not restart its whole TTL. For
 // example, checkpoint{1, 500} says that lease 1 has 500 seconds left. Recording 0 clears the checkpoint.
+//
+// The helper withInterval returns a primary that takes a checkpoint every five minutes and has one lease with
+// the given TTL. The helper due returns the checkpoints that are due, and applies them with setRemaining. The
+// last argument of renew says whether the caller has just cleared the checkpoint.
 func TestCheckpoints(t *testing.T) {
 	t.Run("every 5 minutes, until less than that is left", func(t *testing.T) {
 		c := withInterval(t, 800)
@@ -226,6 +239,8 @@ func TestCheckpoints(t *testing.T) {
 		_, err := c.setRemaining(1, 0, after(minutes))
 		require.NoError(t, err)
 		require.Empty(t, due(t, c, after(minutes)), "a cleared checkpoint is not sent again before it is due")
+
+		// The promotion extends the lease by five minutes, so at the next checkpoint it still has all 800 s.
 		c.promote(after(minutes), 5*minutes)
 		require.Empty(t, due(t, c, after(6*minutes)), "exactly the whole TTL is left")
 	})
@@ -239,6 +254,9 @@ func TestCheckpoints(t *testing.T) {
 
 // Each case has one lease of 800 s. Its first checkpoint is due after five minutes, and says that 500 s are
 // left. Calling promote again stands for the election of the next primary.
+//
+// The helper due returns the checkpoints that are due, and applies them. A renewal fails with errCheckpointed
+// if the lease has a checkpoint that must be cleared first.
 func TestCheckpointsAndTheNextPrimary(t *testing.T) {
 	t.Run("the next primary continues from it, and clears it", func(t *testing.T) {
 		c := withInterval(t, 800)
@@ -266,8 +284,9 @@ func TestCheckpointsAndTheNextPrimary(t *testing.T) {
 		_, err := c.renew(1, after(6*minutes), false)
 		require.NoError(t, err)
 	})
-	// This case checks invariant 6. A former primary's checkpoint is committed after the new primary
-	// has renewed the lease. Without a correction, a third primary would expire the lease too early.
+	// A former primary's checkpoint of 3 s is committed a minute after the new primary has renewed the
+	// lease, which really has 740 s left. Without a correction, a third primary would expire the lease
+	// too early (invariant 6 of core).
 	t.Run("a late checkpoint that understates the remaining time is corrected", func(t *testing.T) {
 		c := withInterval(t, 800)
 		_, err := c.renew(1, after(minutes), false)
@@ -294,7 +313,7 @@ func TestMinTTL(t *testing.T) {
 	}{
 		{10, 100 * time.Millisecond, 2}, // 1.5 s, rounded up as in etcd 3.4.23
 		{100, 100 * time.Millisecond, 15},
-		{3, 100 * time.Millisecond, 1}, // 4 ticks: 0.4 s
+		{3, 100 * time.Millisecond, 1}, // 4.5 ticks are truncated to 4, which is 0.4 s.
 		{10, time.Second, 15},
 	} {
 		require.Equal(t, row.want, MinTTL(row.electionTicks, row.heartbeat), "%+v", row)
@@ -326,5 +345,5 @@ func TestQueue(t *testing.T) {
 	step("a is removed twice", b)
 	q.clear()
 	require.Nil(t, q.first())
-	require.Zero(t, b.offer.position+c.offer.position)
+	require.Zero(t, b.offer.position+c.offer.position) // Position 0 means that a lease is not queued.
 }

@@ -77,6 +77,8 @@ func TestLeadershipIsConfirmedOncePerExtend(t *testing.T) {
 	})
 }
 
+// Before it renews a lease, the primary confirms with a quorum that it is still the leader. That takes 100 ms
+// here, and the result is valid for one second, so 50 concurrent renewals need to ask only once.
 func TestConcurrentRenewalsShareOneConfirmation(t *testing.T) {
 	inBubble(t, Config{}, func(t *testing.T, m *member) {
 		q := m.withQuorum(100*time.Millisecond, time.Second)
@@ -99,6 +101,7 @@ func TestConcurrentRenewalsShareOneConfirmation(t *testing.T) {
 // needs no confirmation.
 func TestARenewalFailsWithoutAConfirmation(t *testing.T) {
 	inBubble(t, Config{}, func(t *testing.T, m *member) {
+		// The quorum responds immediately, and a confirmation is valid for one second.
 		q := m.withQuorum(0, time.Second)
 		m.grant(1, 60)
 		require.NoError(t, m.renew(1))
@@ -107,7 +110,7 @@ func TestARenewalFailsWithoutAConfirmation(t *testing.T) {
 		require.ErrorIs(t, m.renew(1), errDeposed)
 		require.ErrorIs(t, m.renew(2), errDeposed,
 			"a deposed leader must not report a lease as missing, because its successor may have granted it")
-		require.Equal(t, 30*time.Second, m.Lookup(1).Remaining)
+		require.Equal(t, 30*time.Second, m.Lookup(1).Remaining) // The refused renewal did not restore the 60 s.
 
 		q.deposed = time.Time{}
 		q.roundTrip = 2 * time.Second
@@ -238,8 +241,9 @@ func TestRegression_L1_AnOfferIsProposedOnlyByAConfirmedLeader(t *testing.T) {
 	})
 }
 
-// A client may reach the old leader after it has reached the new one. For 1 s after the promotion, the
-// old leader may still promise 10 s, so a renewal at the new leader must not shorten the extension.
+// For 1 s after a promotion, the old leader may still renew a lease for its full TTL of 10 s. The new leader
+// therefore lets the lease live until 11 s. A renewal at the new leader after 0.1 s must not shorten that, so
+// 10.9 s are left. A renewal after the first second gives the usual 10 s.
 func TestARenewalAtTheNextLeaderKeepsTheExtension(t *testing.T) {
 	inBubble(t, Config{}, func(t *testing.T, m *member) {
 		m.grant(1, 10)

@@ -105,7 +105,7 @@ func TestLeasesAreListedInTheOrderOfTheirExpiry(t *testing.T) {
 }
 
 // When 2,600 leases expire together, at most 1,000 per second are offered for revocation. Nothing revokes them
-// at first, so the offers start over in the fourth second.
+// at first, and an offer is repeated after three seconds, so the offers start over in the fourth second.
 func TestExpiredLeasesAreRateLimited(t *testing.T) {
 	inBubble(t, Config{}, func(t *testing.T, m *member) {
 		for id := range ID(2600) {
@@ -123,9 +123,10 @@ func TestExpiredLeasesAreRateLimited(t *testing.T) {
 	})
 }
 
-// A service with 100,000 clients loses its network, so all their leases expire at the same moment. The
-// leader proposes a thousand revocations per second, and other leases keep working meanwhile. In the
-// end all keys must be deleted, even though some proposals are lost.
+// A service with 100,000 clients loses its network, so all their leases expire at the same moment. The leader
+// proposes a thousand revocations per second, and other leases keep working meanwhile. In the end all keys
+// must be deleted, even though some proposals are lost. One proposal in ten is lost, so about 111,000 are
+// needed, which takes 111 s.
 func TestAHundredThousandLeasesExpireGradually(t *testing.T) {
 	testenv.Long(t)
 	const n = 100_000
@@ -166,6 +167,9 @@ func TestAHundredThousandLeasesExpireGradually(t *testing.T) {
 	})
 }
 
+// An expired lease cannot be renewed, because the server may be about to delete its keys. Two renewals of such
+// a lease therefore wait, and each case ends their wait in a different way. They succeed, and return the TTL
+// of 2 s, only if a promotion revives the lease.
 func TestARenewalOfAnExpiredLeaseWaitsForTheRevoke(t *testing.T) {
 	for _, row := range []struct {
 		name      string
@@ -262,6 +266,8 @@ func TestRecoverReadsAnotherBackend(t *testing.T) {
 		require.Equal(t, []ID{5}, ids(m.Leases()))
 		require.Equal(t, NoLease, m.GetLease(LeaseItem{"k"}))
 		m.Promote(0)
+
+		// After five minutes, a checkpoint records that lease 5 has 700 of its 1,000 s left.
 		sleep(6 * time.Minute)
 		require.EqualValues(t, 700, m.Lookup(5).RemainingTTL, "checkpoints continue")
 		m.attach(5, "x")
@@ -295,6 +301,9 @@ func TestALessorWithoutAStore(t *testing.T) {
 	})
 }
 
+// The lessor calls OnWrite whenever it writes a lease's record. The server uses that call to save the
+// consistent index, which is the index of the entry being applied. A refused grant writes no record, and so
+// saves no index.
 func TestTheServerSetsTheConsistentIndexWithTheRecord(t *testing.T) {
 	index := uint64(0)
 	cfg := Config{CheckpointPersist: true, OnWrite: func(tx backend.BatchTx) { tx.UnsafeSetConsistentIndex(index) }}
@@ -356,6 +365,7 @@ func TestARenewalFailsIfItsCheckpointCannotBeCleared(t *testing.T) {
 	})
 }
 
+// The checkpoints of 2,500 leases are all due after five minutes. One request carries at most 1,000 of them.
 func TestCheckpointsAreSentInBatches(t *testing.T) {
 	inBubble(t, Config{}, func(t *testing.T, m *member) {
 		m.withCheckpoints()

@@ -27,7 +27,10 @@ func recorded(t *testing.T) (path string) {
 	return path
 }
 
-// Lease records from etcd 3.4 must be readable, and must be written back with the same bytes.
+// Lease records from etcd 3.4 must be readable, and must be written back with the same bytes. In
+// testdata/record.sh, etcd granted leases -3, 20 and 21, and ran until the checkpoint after 300 s, by which
+// time lease 21 had expired. It then granted leases 7 and 9, and revoked 9. Remaining is Forever because the
+// member here is not the primary.
 func TestRecordsFromEtcd34RoundTrip(t *testing.T) {
 	m := startMember(t, recorded(t), Config{CheckpointPersist: true})
 	defer m.stop()
@@ -60,6 +63,8 @@ func TestAShortTTLOnDiskIsRaisedToTheMinimum(t *testing.T) {
 	require.EqualValues(t, 15, m.Lookup(7).TTL)
 }
 
+// A record's key is the lease's ID in eight bytes. Its value is a protobuf message, in which 0x08 precedes the
+// ID and 0x10 precedes the TTL. The ID in the value must match the key, and must not be 0.
 func TestADamagedRecordErrorNamesTheLease(t *testing.T) {
 	for _, row := range []struct{ name, key, value, want string }{
 		{"short key", "\x00\x07", "", "lease 0007 is damaged (its key has 2 bytes, want 8)"},

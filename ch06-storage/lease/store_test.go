@@ -123,10 +123,10 @@ func TestEveryMemberDeletesTheKeysInTheSameOrder(t *testing.T) {
 		require.Equal(t, []string{"a", "b", "c", "e"}, m.lessor.Keys(11))
 		m.revoke(11)
 
-		// "8.1 b" means that b was deleted at revision 8, sub revision 1.
+		// The six puts had revisions 2 to 7. "8.1 b" means that b was deleted at revision 8, sub revision 1.
 		require.Equal(t, []string{"8.0 a", "8.1 b", "8.2 c", "8.3 e"}, m.changes) // as 3.4.23 does it
 		require.EqualValues(t, 8, m.kv.Rev(), "one transaction")
-		require.EqualValues(t, 8, m.kv.ConsistentIndex())
+		require.EqualValues(t, 8, m.kv.ConsistentIndex()) // The entries are a grant, six puts and a revocation.
 	}
 }
 
@@ -146,7 +146,7 @@ func TestRevokeDeletesKeysAndLeaseTogether(t *testing.T) {
 	all, err := m.kv.Range(interval.All(), mvcc.RangeOptions{})
 	require.NoError(t, err)
 	require.Empty(t, all.KVs)
-	require.EqualValues(t, 4, m.b.ConsistentIndex())
+	require.EqualValues(t, 4, m.b.ConsistentIndex()) // The entries are a grant, two puts and a revocation.
 }
 
 // A key belongs to the lease of its last put, so revoking its earlier lease does not affect it. The test also

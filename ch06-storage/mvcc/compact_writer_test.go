@@ -38,6 +38,9 @@ func TestAWriterDoesNotWaitForAWholeCompactionChunk(t *testing.T) {
 		m.put("k", fmt.Sprint(i))
 	}
 	removed, before := 0, make(chan int, 1)
+
+	// The callback runs before each record is removed. The first time, it starts a writer and waits until that
+	// writer is queued for the lock. The writer reports how many records were removed before its turn.
 	m.Store.b = &watchedBackend{m.b, func() {
 		removed++
 		if removed > 1 {
@@ -54,6 +57,6 @@ func TestAWriterDoesNotWaitForAWholeCompactionChunk(t *testing.T) {
 	}}
 	m.compact(m.Rev())
 	require.Less(t, <-before, records-1, "the writer waited until all records were removed")
-	require.Equal(t, records-1, removed)
+	require.Equal(t, records-1, removed) // The newest record stays.
 	m.requireIndexMatchesDisk()
 }

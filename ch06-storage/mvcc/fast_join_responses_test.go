@@ -17,19 +17,19 @@ func TestWaitingEventsAreJoinedIntoOneResponse(t *testing.T) {
 	a := s.stream()
 	all, second := a.watch("a", "z", WatchOptions{}), a.watch("a", "z", WatchOptions{})
 	one := a.watch("k", "", WatchOptions{})
-	s.put("j", "1") // 2
+	s.put("j", "1") // revision 2
 	s.put("k", "1")
 	s.put("j", "2")
 	txn := s.Write()
 	txn.Put([]byte("k"), []byte("2"), 0)
 	txn.DeleteRange(interval.Point([]byte("j")))
-	txn.End() // 5
+	txn.End() // revision 5
 	got := a.Take()
 	require.Len(t, got, 3, "a response for each watcher")
-	require.Len(t, got[0].Events, 5)
+	require.Len(t, got[0].Events, 5) // There were four puts and a deletion.
 	require.EqualValues(t, 5, got[0].Revision)
 	require.Same(t, &got[0].Events[4], &got[1].Events[4], "both watchers should share one list")
-	require.Len(t, got[2].Events, 2)
+	require.Len(t, got[2].Events, 2) // Two of the puts were to k.
 
 	s.put("k", "3")
 	kept := got[0].Events[:cap(got[0].Events)]

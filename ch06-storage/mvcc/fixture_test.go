@@ -77,7 +77,8 @@ func (m *member) requireRecordedHashes(hashes []hashKV) {
 }
 
 // TestFilesFromEtcd34 opens files that etcd 3.4.23 wrote, and checks that HashKV matches what that etcd
-// reported.
+// reported. Each stage is a copy of the same database at a later point in its history. FirstRev returns the
+// compact revision.
 func TestFilesFromEtcd34(t *testing.T) {
 	for _, stage := range stages {
 		t.Run(stage.name, func(t *testing.T) {
@@ -133,6 +134,9 @@ func TestHashKVCoversKeysLiveAtTheRequestedRevision(t *testing.T) {
 	m.compact(m.put("b", "1"))
 	m.put("a", "2")
 	require.Equal(t, []string{"2.0 a=1", "3.0 b=1", "4.0 a=2"}, m.onDisk())
+
+	// The hash covers the name of the bucket, "key", and then the records 3.0 and 4.0, but not 2.0. A
+	// generation holds the create revision and the version.
 	want := crc32.New(castagnoli)
 	want.Write([]byte("key"))
 	b := encodePut(Revision{Main: 3}, generation{3, 1}, []byte("b"), []byte("1"), 0)

@@ -57,8 +57,9 @@ func TestWorkedExample(t *testing.T) {
 	}
 }
 
-// Each case compacts the history in the comment on type keyIndex at one revision, and lists the changes that
-// must be left. A † marks a deletion.
+// The history of the key is 2.0 4.0 5.0† 8.0 9.0† 9.1 11.0†, where † marks a deletion. Each case compacts it
+// at one revision, and lists the changes that must be left. A put stays if a read at that revision or later
+// returns it. A deletion at the compact revision stays because a watch from there must see it.
 func TestWorkedExampleCompacted(t *testing.T) {
 	for _, c := range []struct {
 		at   int64
@@ -102,6 +103,9 @@ func compactIndex(x *treeIndex, compactRev int64) {
 	}
 }
 
+// The methods put and tombstone return the key's previous generation (its create revision and version), which
+// undo needs in order to restore it. The method open returns the current generation. The last argument of put
+// says whether the key has a lease.
 func TestUndoRevertsTheNewestChange(t *testing.T) {
 	x := newTreeIndex()
 	key := []byte("k")

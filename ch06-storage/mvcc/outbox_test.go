@@ -23,8 +23,9 @@ func isReady(o *outbox) bool {
 	}
 }
 
-// Three responses that are added together cause one signal, and are taken in order. Calling isReady consumes
-// the signal.
+// Three responses that are added between hold and release cause one signal, and are taken in order. Calling
+// isReady consumes the signal. No follow-up is needed, because no response was refused and none ends a
+// watcher.
 func TestOutboxKeepsOrderAndSignalsOnce(t *testing.T) {
 	o := newOutbox(outboxBytes)
 	require.False(t, isReady(o))
@@ -42,6 +43,9 @@ func TestOutboxKeepsOrderAndSignalsOnce(t *testing.T) {
 	require.Nil(t, got)
 }
 
+// The outbox holds 1,000 bytes, but accepts a response of any size while it is empty. Each response costs
+// responseBytes in addition to its events, so two responses with 500 bytes of events do not fit together.
+// After a refusal, take asks for a follow-up, so that the stream resumes the refused watcher.
 func TestOutboxRefusesWhatDoesNotFit(t *testing.T) {
 	o := newOutbox(1000)
 	require.True(t, offerTo(o, WatchResponse{Events: eventsOfSize(5000)}), "a single response always fits")
@@ -88,7 +92,8 @@ func TestOutboxDropsAWatcher(t *testing.T) {
 	require.Nil(t, got)
 }
 
-// An outbox alternates between two buffers. After a burst, it releases the large ones.
+// An outbox alternates between two buffers, so after two bursts of 1,000 responses, further bursts allocate
+// nothing. Once the bursts are over, it must release both large buffers.
 func TestOutboxReusesItsMemory(t *testing.T) {
 	o, shared := newOutbox(outboxBytes), eventsOfSize(1)
 	cycle := func(n int) {

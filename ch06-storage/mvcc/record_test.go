@@ -46,6 +46,8 @@ func requireParsesAs(t require.TestingT, want Revision, b []byte) {
 	require.Equal(t, want, got)
 }
 
+// On disk, a revision is the main part in eight big-endian bytes, an underscore, and the sub part in eight
+// more bytes. A deletion adds a "t", for tombstone.
 func TestRevisionBytes(t *testing.T) {
 	put := Revision{Main: 7, Sub: 2}.AppendTo(nil)
 	require.Equal(t, "\x00\x00\x00\x00\x00\x00\x00\x07_\x00\x00\x00\x00\x00\x00\x00\x02", string(put))
@@ -77,8 +79,8 @@ func TestParseRevisionRefusesEverythingElse(t *testing.T) {
 	}
 }
 
-// A change's record and event share memory, and the event of a deletion continues past the end of its
-// record. Appending to the record must not overwrite it.
+// A change's record and event share memory, and the event of a deletion continues past the end of its record.
+// Appending to the record must not overwrite the rest of the event.
 func TestAppendingToARecordDoesNotChangeItsEvent(t *testing.T) {
 	rev := Revision{Main: 7}
 	tombstone := Revision{Main: 7, Tombstone: true}

@@ -157,7 +157,8 @@ func TestRegression_S7_TombstoneAtTheCompactRevisionStays(t *testing.T) {
 }
 
 // After a compaction at the revision that deleted a key, the first remaining record of that key is its
-// tombstone. A restart must still rebuild the same index.
+// tombstone. A restart must still rebuild the same index. The method get reads the current revision if it is
+// given 0, and returns "-" for a missing key.
 func TestRegression_S8_TombstoneFirstIsRestored(t *testing.T) {
 	m := newMember(t)
 	m.put("a", "x")
@@ -245,7 +246,7 @@ func TestRegression_S9_DeleteAndRecreateInOneRevision(t *testing.T) {
 }
 
 // A transaction panics after k of its n steps. None of its changes may remain in memory or reach the disk, and
-// the next transaction must get the revision that it would have used.
+// the next transaction must get the revision that the failed one would have used.
 func TestRegression_S11_PanicInATransactionLeavesNothing(t *testing.T) {
 	const n = 4
 	for k := range n {

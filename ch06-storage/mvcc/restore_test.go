@@ -33,7 +33,8 @@ func TestABatchKeepsTheOrderOfAKey(t *testing.T) {
 	}
 	require.Empty(t, (&restorer{}).byKey())
 
-	// Each entry prints as {head position}. Equal keys all have the head 0, and keep their positions.
+	// Each entry prints as {head position}. The head is a number made from the eight bytes after the prefix
+	// that all keys share. Equal keys have no such bytes, so their head is 0, and they keep their positions.
 	same := restorer{batch: slices.Repeat([]restoredChange{{key: []byte("same")}}, 3)}
 	require.Equal(t, "[{0 0} {0 1} {0 2}]", fmt.Sprint(same.byKey()))
 }

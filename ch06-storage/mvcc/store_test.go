@@ -42,6 +42,9 @@ func TestEmptyStore(t *testing.T) {
 		"an empty store should hash only the bucket name, \"key\"")
 }
 
+// A transaction puts b with lease 7 and deletes a, both at revision 3. DeleteRange returns the number of
+// deleted keys and the revision. Others see the changes only after End, and a reader that began earlier never
+// does. The method get reads the current revision if it is given 0, and returns "-" for a missing key.
 func TestOnlyTheTransactionSeesItsChanges(t *testing.T) {
 	m := newMember(t)
 	m.put("a", "1")
@@ -204,7 +207,8 @@ func TestCompactionInChunksWithPauses(t *testing.T) {
 	})
 }
 
-// Close stops a compaction that has removed at most one of its two records. The next start finishes it.
+// The compaction has to remove the two older records, but pauses for an hour after the first. Close must stop
+// it, and the next start must finish it.
 func TestCloseStopsACompaction(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "db")
 	m := startMember(t, path, Config{CompactionBatchLimit: 1, CompactionSleepInterval: time.Hour})

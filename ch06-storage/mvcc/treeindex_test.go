@@ -14,7 +14,9 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestWorkedExampleOfABlock builds the block shown in the comment on type block.
+// The test builds the block shown in the comment on type block. A block concatenates its sorted keys in names,
+// and stores the offset at which each key ends. It also stores the number of live keys and its newest
+// revision. A † marks a deletion, and the false passed to put means that the key has no lease.
 func TestWorkedExampleOfABlock(t *testing.T) {
 	x := newTreeIndex()
 	x.put([]byte("banana"), Revision{Main: 2}, false)
@@ -35,6 +37,8 @@ func TestWorkedExampleOfABlock(t *testing.T) {
 		n, looked := b.countLive(0, 3, at)
 		require.Equal(t, want, [2]int64{n, int64(looked)}, "worked example of a block: counted at %d", at)
 	}
+
+	// Positions 1 and 2 hold banana and cherry, and only cherry is live at revision 9.
 	n, looked := b.countLive(1, 3, 9)
 	require.Equal(t, [2]int64{1, 2}, [2]int64{n, int64(looked)},
 		"counting part of a block should examine each key in that part")
@@ -50,19 +54,23 @@ func TestAKeyPutOnceIsSmall(t *testing.T) {
 	ki.put(Revision{Main: 8})
 	ki.undo(generation{created: 7, ver: 1})
 	require.Nil(t, ki.past, "undoing the second put should free the history again")
+
+	// A compaction forgets revision 7. Only past can now record that the key was created at 7 and has version
+	// 2.
 	ki.put(Revision{Main: 9})
 	ki.forget(Revision{Main: 7})
 	require.Equal(t, generation{7, 2}, ki.open(), "the generation should survive although its first revision is gone")
 	require.NotNil(t, ki.past)
 }
 
-// A keys-only range has to read the records of blocks in which a key may have a lease, but no others.
-// This must still hold after blocks are split and merged (invariant 4 of block).
+// A keys-only range builds its results from the index, but the index does not store leases. The range
+// therefore has to read the records of blocks in which a key may have a lease, and no others. This must still
+// hold after blocks are split and merged (invariant 4 of block).
 func TestRecordsThatMayHaveALeaseAreRead(t *testing.T) {
 	x := newTreeIndex()
 	x.blockLimit = 4
 	read := func() (places []int) {
-		_, unknown, _ := x.keysOnly(interval.All(), 100, 0)
+		_, unknown, _ := x.keysOnly(interval.All(), 100, 0) // Read at revision 100, without a limit.
 		for _, u := range unknown {
 			places = append(places, u.i)
 		}
@@ -347,7 +355,9 @@ func TestIndexAgreesWithAPlainHistory(t *testing.T) {
 	})
 }
 
-// When only every hundredth of 10,000 keys is left, the nearly empty blocks must be merged.
+// When only every hundredth of 10,000 keys is left, the nearly empty blocks must be merged. A block holds up
+// to 128 keys, and is merged with a neighbor once it is down to 32. The 100 keys should therefore need at most
+// four blocks.
 func TestSmallBlocksAreJoined(t *testing.T) {
 	x := newTreeIndex()
 	for i := range 10_000 {

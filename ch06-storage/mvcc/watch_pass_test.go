@@ -10,6 +10,8 @@ import (
 // keep arriving.
 func TestNewWatchersDoNotStarveOthers(t *testing.T) {
 	s := newWatched(t)
+
+	// Each round of the sync loop serves only one watcher and reads only one revision.
 	s.limits = syncLimits{watchers: 1, far: chunkLimit{bytes: 1}, near: chunkLimit{bytes: 1}}
 	for range 20 {
 		s.put("k", "v") // 2 to 21
@@ -22,7 +24,7 @@ func TestNewWatchersDoNotStarveOthers(t *testing.T) {
 		s.SyncWatchers()
 	}
 	a.settle()
-	a.requireGuarantees(true)
+	a.requireGuarantees(true) // With true, every event must also have arrived.
 }
 
 // A watcher that needs revisions that the current pass has already read must be served in the next pass, even

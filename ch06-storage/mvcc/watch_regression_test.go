@@ -18,6 +18,9 @@ import (
 // A progress response promises that all events up to its revision have been sent. While a watcher is behind, a
 // request for its progress is therefore ignored, and a request for the whole stream waits. Once the watcher is
 // synced, progress responses follow the events that are already on the stream.
+//
+// A victim is a watcher that has been set aside because its stream is full. The method roomFor sets the size
+// of the stream in bytes. A progress response for the whole stream has the ID InvalidWatchID.
 func TestRegression_W1_ProgressFollowsTheEventsItCovers(t *testing.T) {
 	s := newWatched(t)
 	a := s.stream().roomFor(60)
@@ -68,11 +71,12 @@ func TestRegression_W1_ProgressDoesNotCoverALaterWatcher(t *testing.T) {
 	got := a.take()
 	require.Len(t, got, 2)
 	require.EqualValues(t, late, got[0].WatchID)
-	require.EqualValues(t, InvalidWatchID, got[1].WatchID)
+	require.EqualValues(t, InvalidWatchID, got[1].WatchID) // This ID marks the progress response for all watchers.
 	a.requireGuarantees(true)
 }
 
-// After a restore, a synced watcher continues where it left off.
+// After the store is restored from a snapshot, a synced watcher continues where it left off. The snapshot adds
+// a put of k at revision 4 and a put of x at revision 5.
 func TestRegression_W2_RestoreSendsNothingAgain(t *testing.T) {
 	s := newWatched(t)
 	a := s.stream()
@@ -86,7 +90,7 @@ func TestRegression_W2_RestoreSendsNothingAgain(t *testing.T) {
 	})
 
 	// Both watchers are unsynced now, because the restored store has revisions that they have not seen.
-	s.requireCounts(0, 2, 0)
+	s.requireCounts(0, 2, 0) // synced, unsynced, victims
 	a.settle()
 	s.put("k", "4")
 	a.take()
@@ -105,12 +109,14 @@ func TestRegression_W3_AFutureStartIsNeverLowered(t *testing.T) {
 	s.put("k", "2")
 	a.RequestProgress(future)
 	a.RequestProgressAll()
+
+	// The only response is the event for the watcher named all.
 	require.Len(t, a.take(), 1, "progress below the start revision would make the client resume too early")
 	s.restoreFrom(func(leader KV) { putTo(leader, "k", "3") })
 	a.settle()
 	s.restoreFrom(func(KV) {})
 	a.settle()
-	a.roomFor(0)
+	a.roomFor(0) // The stream now holds only one response at a time.
 	for range 4 {
 		s.put("k", strings.Repeat("x", 100)) // 4 to 7
 	}
@@ -125,8 +131,9 @@ func TestRegression_W3_AFutureStartIsNeverLowered(t *testing.T) {
 	a.requireGuarantees(true)
 }
 
-// A compacted watcher must get the response that ends it, even if the stream is full for a long time
-// while writes continue.
+// A compacted watcher must get the response that ends it, even if the stream is full for a long time while
+// writes continue. The stream here holds only one response at a time, so both watchers become victims, which
+// means that they are set aside until there is room.
 func TestRegression_W4_ACompactedWatcherGetsAResponse(t *testing.T) {
 	s := newWatched(t)
 	a := s.stream().roomFor(0)
@@ -148,7 +155,7 @@ func TestRegression_W4_ACompactedWatcherGetsAResponse(t *testing.T) {
 	// The number -4 stands for the response that reports a compaction at revision 4.
 	require.Equal(t, []int64{2, -4}, a.revisions(slow))
 	require.Equal(t, []int64{-4}, a.revisions(late))
-	s.requireCounts(0, 0, 0)
+	s.requireCounts(0, 0, 0) // No watcher is left: none is synced, unsynced or a victim.
 	a.requireGuarantees(true)
 	require.ErrorIs(t, a.Cancel(slow), ErrWatcherNotExist,
 		"the watcher should be gone once its last response has been taken")
@@ -163,7 +170,7 @@ func TestRegression_W4_TheIDOfAnEndedWatcherStaysInUse(t *testing.T) {
 	a := s.stream()
 	id := a.watch("k", "", WatchOptions{ID: 7, StartRev: 1})
 	s.syncAll()
-	s.requireCounts(0, 0, 0)
+	s.requireCounts(0, 0, 0) // The ended watcher is not counted as synced, unsynced or a victim.
 	_, err := a.Watch(interval.All(), WatchOptions{ID: id})
 	require.ErrorIs(t, err, ErrWatcherDuplicateID)
 	a.take()
@@ -177,8 +184,9 @@ func TestRegression_W4_TheIDOfAnEndedWatcherStaysInUse(t *testing.T) {
 	a.requireGuarantees(true)
 }
 
-// The store is restored while it has watchers of every kind: synced, unsynced, a victim, two that start
-// in the future, and one that needs a revision that the snapshot has compacted.
+// The store is restored while it has watchers of every kind: synced, unsynced, a victim, two that start in the
+// future, and one that needs a revision that the snapshot has compacted. A victim is a watcher that has been
+// set aside because its stream is full. The stream named narrow holds only one response at a time.
 func TestRegression_W5_RestoreWithWatchersInEveryState(t *testing.T) {
 	s := newWatched(t)
 	for range 4 {
@@ -224,8 +232,8 @@ func TestRegression_W5_RestoreWithWatchersInEveryState(t *testing.T) {
 	narrow.requireGuarantees(true)
 }
 
-// A member that keeps its log never restores an older store. If it happens anyway, nothing may panic, and
-// watchers that are now ahead of the store must become synced.
+// A snapshot is normally newer than the store that it replaces. If an older one is restored anyway, nothing
+// may panic, and watchers that are now ahead of the store must become synced.
 func TestRegression_W5_RestoreOfAnOlderStore(t *testing.T) {
 	s := newWatched(t)
 	s.put("k", "2")
@@ -277,7 +285,7 @@ func TestRegression_W6_NoEventComesTwice(t *testing.T) {
 
 // The store is at revision 5 and compacted at 3. The test starts a watch at each boundary, and then writes
 // revision 6. In each case, want lists the revisions of the expected events, and -3 stands for the response
-// that reports the compaction.
+// that reports the compaction. A negative start revision is refused immediately.
 func TestRegression_W7_ExtremeRevisions(t *testing.T) {
 	before := watchGauges()
 	s := newWatched(t)

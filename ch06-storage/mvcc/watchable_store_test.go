@@ -29,9 +29,9 @@ func inBubble(t *testing.T, fn func(t *testing.T, s *watched)) {
 	})
 }
 
-// The receiver takes responses once a second while there are ten puts a second, so its watcher becomes
-// a victim, then unsynced, and finally synced again. Another stream must not be affected, and in the
-// end the slow receiver must have every event too.
+// The receiver takes responses once a second while there are ten puts a second, so its watcher becomes a
+// victim (it is set aside because its stream is full), then unsynced, and finally synced again. Another stream
+// must not be affected, and in the end the slow receiver must have every event too.
 func TestASlowReceiverGetsEveryEvent(t *testing.T) {
 	inBubble(t, func(t *testing.T, s *watched) {
 		s.limits.far, s.limits.near = chunkLimit{bytes: 1000, deliveries: 100}, chunkLimit{bytes: 1000, deliveries: 100}
@@ -55,11 +55,11 @@ func TestASlowReceiverGetsEveryEvent(t *testing.T) {
 			slow.take()
 			synctest.Wait()
 		}
-		s.requireCounts(2, 0, 0)
+		s.requireCounts(2, 0, 0) // synced, unsynced, victims
 		s.put("k", "the last")
 		slow.take()
 		quick.take()
-		slow.requireGuarantees(true)
+		slow.requireGuarantees(true) // With true, every event must also have arrived.
 		quick.requireGuarantees(true)
 	})
 }
@@ -112,8 +112,8 @@ func TestChanSignalsOnceForManyResponses(t *testing.T) {
 		}
 		<-time.After(time.Hour)
 		synctest.Wait()
-		s.requireCounts(5, 0, 0)
-		a.requireGuarantees(true)
+		s.requireCounts(5, 0, 0)  // All five watchers are synced.
+		a.requireGuarantees(true) // With true, every event must also have arrived.
 		a.Close()
 		<-done
 	})
@@ -133,7 +133,7 @@ func TestProgressIsAnsweredWhenCaughtUp(t *testing.T) {
 		for range 20 {
 			synctest.Wait()
 			for _, r := range a.take() {
-				if r.WatchID == int64(InvalidWatchID) {
+				if r.WatchID == int64(InvalidWatchID) { // This ID marks a progress response for all watchers.
 					answers++
 				}
 			}
@@ -153,10 +153,14 @@ func TestPrevKVOfSyncedWatchersIsNeverMissing(t *testing.T) {
 		rev := s.put("k", fmt.Sprint(i))
 		s.compact(rev)
 		got := a.take()
+
+		// The first put creates the key, so it has no previous value.
 		require.Equal(t, i > 0, got[0].Events[0].PrevKv != nil, "at %d", rev)
 	}
 	s.del("k")
 	require.Equal(t, "4", string(a.take()[0].Events[0].PrevKv.Value))
+
+	// Revision 6 is the last put, and also the compact revision.
 	late := a.watch("k", "", WatchOptions{PrevKV: true, StartRev: 6})
 	s.syncAll()
 	got := a.take()[0]
@@ -184,8 +188,8 @@ func TestDeleteAndPutInOneTransaction(t *testing.T) {
 	a.requireGuarantees(true)
 }
 
-// A watcher must catch up even if writes never stop. The last chunk is read while the writer waits, so
-// the writer cannot outrun the sync loop.
+// A watcher must catch up even if writes never stop. The sync loop reads past events for the watcher, and
+// reads the last few while the writer has to wait, so the writer cannot outrun the loop.
 func TestAWatcherCatchesUpWithAContinuousWriter(t *testing.T) {
 	s := newWatched(t).running()
 	for range 5000 {
@@ -212,7 +216,7 @@ func TestAWatcherCatchesUpWithAContinuousWriter(t *testing.T) {
 	close(stop)
 	writer.Wait()
 	a.take()
-	a.requireGuarantees(true)
+	a.requireGuarantees(true) // With true, every event must also have arrived.
 }
 
 // The test runs the first round of the sync loop by hand. The watcher is far behind, so its events are read
@@ -241,7 +245,8 @@ func TestAWatcherWithASmallLagIsServedUnderTheLock(t *testing.T) {
 }
 
 // The limits make each round of the sync loop read a single revision. Reading revision 2 advances the watcher
-// that starts there, but must not move the watcher that starts at 9.
+// that starts there, but must not move the watcher that starts at 9. The field minRev is the next revision
+// that a watcher needs.
 func TestAChunkServesAllWatchersInItsRange(t *testing.T) {
 	s := newWatched(t)
 	s.limits.far, s.limits.near = chunkLimit{bytes: 1}, chunkLimit{bytes: 1}
@@ -333,7 +338,9 @@ func (a *receivers) inUse(id WatchID) bool {
 	return a.inside().watchers[id] != nil
 }
 
-// A request for progress must be answered when the only watcher that was behind is canceled.
+// A request for progress must be answered when the only watcher that was behind is canceled. That watcher is a
+// victim, which means that it was set aside because its stream is full. The progress response for all watchers
+// has the ID InvalidWatchID.
 func TestProgressDoesNotWaitForACanceledWatcher(t *testing.T) {
 	s := newWatched(t)
 	a := s.stream().roomFor(1)
@@ -451,7 +458,8 @@ func TestWatcherGroupAgreesWithAList(t *testing.T) {
 	})
 }
 
-// A WatchableStore forwards the methods of KV to its underlying store.
+// A WatchableStore forwards the methods of KV to its underlying store. A compact revision of -1, which
+// HashByRev and FirstRev return, means that the store has never been compacted.
 func TestWatchableStoreIsAStore(t *testing.T) {
 	s := newWatched(t)
 	require.EqualValues(t, 2, s.put("k", "1"))

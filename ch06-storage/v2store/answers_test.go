@@ -78,22 +78,22 @@ func TestResponsesAndHistoryMatchEtcd(t *testing.T) {
 	for i, s := range readConversation(t) {
 		place := "line " + strconv.Itoa(i+1) + " of " + conversationFile
 		switch {
-		case s.Differs != "":
+		case s.Differs != "": // etcd sent an event twice here, but this store must send it only once.
 			e, _ := receive(r.watches[s.Hear])
 			require.Nil(t, e, "%s: %s", place, s.Differs)
 		case s.Do == "SNAPSHOT":
 			got, err := r.store.Save()
 			require.NoError(t, err)
 			require.Equal(t, string(beforeStats(saved)), string(beforeStats(got)))
-		case s.Do != "":
+		case s.Do != "": // The request is sent s.Times times, and the last response is compared.
 			for range s.Times - 1 {
 				_, err := do(r.store, s, time.Time{})
 				require.NoError(t, err, place)
 			}
 			r.request(s, place)
-		case s.Hear != "":
+		case s.Hear != "": // The watch with this name must get the recorded event.
 			r.compareEvent(s, place)
-		case s.End != "":
+		case s.End != "": // The watch with this name must have ended.
 			_, open := receive(r.watches[s.End])
 			require.False(t, open, "%s: %s still waits", place, s.End)
 		}

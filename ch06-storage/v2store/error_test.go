@@ -8,8 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Error codes must have the same HTTP status as in etcd, because clients depend on both. The map lists the
-// codes whose status is not 400.
+// Each of the 32 error codes must have a message, and the same HTTP status as in etcd, because clients depend on
+// that status. The map lists the codes whose status is not 400.
 func TestStatusCodesMatchEtcd(t *testing.T) {
 	other := map[int]int{100: 404, 101: 412, 102: 403, 105: 412, 108: 403, 110: 401, 300: 500, 301: 500}
 	for code := range codes {
@@ -51,6 +51,8 @@ func TestACloneOfAnEventIsACopy(t *testing.T) {
 		withoutNamespace(e.Clone().Node)
 		require.Equal(t, before, outcome(e, nil))
 	}
+
+	// The second event in the history is the refresh. It kept the value "v", and replaced the expiry time at(5).
 	e := s.(*store).WatcherHub.EventHistory.Queue.at(1)
 	require.True(t, e.Refresh)
 	c := e.Clone()

@@ -6,7 +6,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestRingExample checks the example in the comment on type eventQueue.
+// Five events go into a ring buffer with three slots, so d and e overwrite a and b. Slot 2 then holds the oldest
+// event, c, which makes it both the front of the queue and the next slot to be written (Back). This is the example
+// in the comment on eventQueue.
 func TestRingExample(t *testing.T) {
 	h := newEventHistory(3)
 	for i, key := range []string{"a", "b", "c", "d", "e"} {

@@ -46,8 +46,9 @@ func expiredPaths(s *store) (paths []string) {
 	return paths
 }
 
-// Nodes expire in order of their expiry times, and in order of their paths if the times are equal. A
-// directory and everything in it expire in a single event.
+// Nodes expire in order of their expiry times, and in order of their paths if the times are equal. A directory and
+// everything in it expire in a single event. Times are in seconds after morning, and expiredPaths lists every
+// expiry so far.
 func TestNodesExpireInTheOrderOfTheirTimes(t *testing.T) {
 	s := newStore(func() time.Time { return morning }, "/1")
 	for _, n := range []struct {
@@ -57,6 +58,8 @@ func TestNodesExpireInTheOrderOfTheirTimes(t *testing.T) {
 		_, err := s.Set(n.path, false, "v", until(n.end))
 		require.NoError(t, err)
 	}
+
+	// The directory expires at second 5, and takes x and y with it.
 	_, err := s.Update("/1/dir", "", until(5))
 	require.NoError(t, err)
 	require.True(t, s.HasTTLKeys())
@@ -136,15 +139,17 @@ func TestTheExpiryHeapTracksEveryChange(t *testing.T) {
 	do(s.Update("/1/a", "v", until(9)))                 // later
 	do(s.CompareAndSwap("/1/a", "v", 0, "w", until(2))) // sooner
 	do(s.Set("/1/a", false, "", TTLOptionSet{ExpireTime: at(8), Refresh: true}))
+
+	// Create a directory, two files with generated names in it, and the file e.
 	do(s.Create("/1/d", true, "", false, until(6)))
 	do(s.Create("/1/d", false, "v", true, until(7)))
 	do(s.Create("/1/d", false, "v", true, until(1)))
 	do(s.Create("/1/d/e", false, "v", false, until(1)))
 	do(s.CompareAndDelete("/1/d/e", "v", 0))
 	do(s.Update("/1/d", "", TTLOptionSet{}))
-	require.Len(t, s.ttlKeyHeap.array, 3)
+	require.Len(t, s.ttlKeyHeap.array, 3) // /1/a and the two files with generated names
 	do(s.Delete("/1/d", true, true))
-	require.Len(t, s.ttlKeyHeap.array, 1)
+	require.Len(t, s.ttlKeyHeap.array, 1) // /1/a
 	do(s.CompareAndSwap("/1/a", "w", 0, "x", TTLOptionSet{}))
 	require.False(t, s.HasTTLKeys())
 	s.DeleteExpiredKeys(at(100))
@@ -239,12 +244,12 @@ func TestManyNodesExpireAtOnce(t *testing.T) {
 		require.NoError(t, err)
 	}
 	s.DeleteExpiredKeys(at(499))
-	require.Less(t, s.ttlKeyHeap.Len(), n*6/10)
+	require.Less(t, s.ttlKeyHeap.Len(), n*6/10) // About half of the nodes have expired.
 	s.DeleteExpiredKeys(at(1000))
 	require.False(t, s.HasTTLKeys())
 
 	// Each node takes one index when it is set, and another when it expires.
 	require.EqualValues(t, 2*n, s.Index())
-	require.Len(t, expiredPaths(s), historyCapacity)
+	require.Len(t, expiredPaths(s), historyCapacity) // The history holds only the latest expiries.
 	require.Contains(t, string(s.JsonStats()), fmt.Sprintf(`"expireCount":%d,`, n))
 }

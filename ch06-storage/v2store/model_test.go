@@ -42,6 +42,9 @@ func TestTreeAgreesWithModel(t *testing.T) {
 	if *histories < 40 {
 		return // There are too few histories for the statistics below.
 	}
+
+	// Agreement proves little unless the histories were varied. They must include refused and successful requests,
+	// events, watches that start too far in the past (Cleared), and expired nodes.
 	require.Greater(t, all.Refused, all.Operations/10, "many operations are refused")
 	require.Less(t, all.Refused, all.Operations/2)
 	require.Greater(t, all.Events, all.Watches/2, "watchers get events")

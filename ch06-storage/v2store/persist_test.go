@@ -33,7 +33,7 @@ func TestARecoveredStoreCanBeWritten(t *testing.T) {
 	require.NoError(t, err)
 	s := New("/0", "/1")
 	require.NoError(t, s.Recovery(saved))
-	require.EqualValues(t, 7, s.Index())
+	require.EqualValues(t, 7, s.Index()) // The snapshot was taken after seven writes.
 
 	_, err = s.Delete("/0/members", true, true)
 	require.NoError(t, err)
@@ -113,6 +113,8 @@ func TestACloneDoesNotChange(t *testing.T) {
 	require.NoError(t, err)
 	_, err = s.Set("/1/dir/b", false, "", TTLOptionSet{})
 	require.NoError(t, err)
+
+	// Even a failed read changes the original, because the store's statistics count it.
 	_, err = s.Get("/1/none", false)
 	require.Error(t, err)
 
@@ -192,8 +194,8 @@ func TestATreeTooDeepToReadIsNotSaved(t *testing.T) {
 	require.ErrorIs(t, err, ErrTooDeep, "a tree that cannot be read back is not saved")
 }
 
-// An entry from another member may have a path that is a megabyte long and has a huge number of
-// directories. The directories must share the path's memory instead of each having a copy.
+// An entry from another member may have a path with a huge number of directories. The directories must share the
+// path's memory. If each had a copy of its own path, the 20,000 directories here would take 20 KB each on average.
 func TestALongPathUsesLinearMemory(t *testing.T) {
 	const levels = 20_000
 	s, long := New("/1"), "/1"+strings.Repeat("/d", levels)

@@ -9,9 +9,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestARefusedWriteChangesNothing does random writes in a small tree; about half are refused.
-// Each successful write increases the index by one, and the newest event is that of the write
-// (invariants 1 and 2). A refused write changes neither tree, index nor history.
+// The test makes random writes in a small tree. A refused write must change neither the tree, the index nor the
+// history. A successful write must increase the index by one, and become the newest event in the history. Between
+// 10% and 90% of the writes must be refused, so that both cases are covered.
 func TestARefusedWriteChangesNothing(t *testing.T) {
 	const seed = 4
 	rnd := rand.New(rand.NewPCG(seed, 0))
@@ -87,11 +87,11 @@ func TestOperationsAreCounted(t *testing.T) {
 	do(s.Delete("/1/a", false, false)) // not found
 	do(s.Set("/1/c", false, "v", TTLOptionSet{ExpireTime: minExpireTime}))
 	do(s.CompareAndSwap("/1/c", "v", 0, "w", TTLOptionSet{ExpireTime: minExpireTime}))
-	do(s.CompareAndSwap("/1/c", "v", 0, "w", TTLOptionSet{})) // another value
+	do(s.CompareAndSwap("/1/c", "v", 0, "w", TTLOptionSet{})) // the value is no longer v
 	do(s.CompareAndSwap("/1", "v", 0, "w", TTLOptionSet{}))   // read only
-	do(s.CompareAndDelete("/1/c", "v", 0))                    // another value
+	do(s.CompareAndDelete("/1/c", "v", 0))                    // the value is no longer v
 	do(s.CompareAndDelete("/1", "v", 0))                      // a directory
-	s.DeleteExpiredKeys(minExpireTime)
+	s.DeleteExpiredKeys(minExpireTime)                        // /1/c expires
 	do(s.Create("/1/d", false, "v", false, TTLOptionSet{}))
 	do(s.CompareAndDelete("/1/d", "v", 0))
 	_, err := s.Watch("/1", true, true, 0)
@@ -103,7 +103,8 @@ func TestOperationsAreCounted(t *testing.T) {
 	require.Equal(t, CurrentVersion, s.Version())
 }
 
-// TestConcurrentReadersAndWriter is for the race detector.
+// Two goroutines read, clone and save the store while a third makes 60 writes. No call may fail, and the race
+// detector must find nothing.
 func TestConcurrentReadersAndWriter(t *testing.T) {
 	s := New("/0", "/1")
 	done := make(chan error)

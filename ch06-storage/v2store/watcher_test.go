@@ -44,8 +44,9 @@ func requireReceived(t *testing.T, w Watcher, wantOpen bool, want ...string) {
 	require.Equal(t, wantOpen, open, "whether the watcher should still be open")
 }
 
-// A watcher's buffer holds 100 events. When the next one does not fit, the writer must not block. The
-// receiver gets those 100 events without a gap, and then its channel is closed.
+// A watcher's buffer holds 100 events. When the next one does not fit, the writer must not block. The receiver
+// gets those 100 events without a gap, and then its channel is closed. A new watcher can fetch the remaining 50
+// events from the history.
 func TestASlowWatcherIsDropped(t *testing.T) {
 	s := New("/1")
 	w := watch(t, s, "/1", true, true, 0)
@@ -94,12 +95,15 @@ func TestAPastEventHasTheCurrentEtcdIndex(t *testing.T) {
 	require.EqualValues(t, 1, e.Index())
 	require.EqualValues(t, 2, e.EtcdIndex)
 	require.EqualValues(t, 2, w.StartIndex())
+
+	// A second watcher gets the current index too. The event in the history must keep its original EtcdIndex of 1.
 	again, _ := receive(watch(t, s, "/1/a", false, false, 1))
 	require.EqualValues(t, 2, again.EtcdIndex, "the history itself has not changed")
 	require.EqualValues(t, 1, s.(*store).WatcherHub.EventHistory.Queue.at(0).EtcdIndex)
 }
 
-// A recursive watcher of the root gets each event once, except for those of hidden nodes.
+// A recursive watcher of the root gets each event once, except for those of hidden nodes, whose names start with
+// an underscore. The bool passed to requireReceived says whether the watcher must still be open.
 func TestWatchersOfTheRootGetEveryEvent(t *testing.T) {
 	s := New("/1")
 	all, itself := watch(t, s, "/", true, true, 0), watch(t, s, "/", false, true, 0)
@@ -114,9 +118,12 @@ func TestWatchersOfTheRootGetEveryEvent(t *testing.T) {
 	requireReceived(t, itself, true)
 }
 
-// Remove ends a watcher immediately, whatever its state, and may be called more than once.
+// Remove ends a watcher immediately, whatever its state, and may be called more than once. The bool passed to
+// requireReceived says whether the watcher must still be open.
 func TestRemove(t *testing.T) {
 	s := New("/1")
+
+	// The second watcher is the only one that does not stream, so it ends by itself after its first event.
 	waiting := []Watcher{
 		watch(t, s, "/1/a", false, true, 0),
 		watch(t, s, "/1/a", false, false, 0),
@@ -150,7 +157,7 @@ func TestRemovingADirectoryNotifiesWatchersBelow(t *testing.T) {
 	at := watch(t, s, "/1/d", false, true, 0)
 	recursive := watch(t, s, "/1/d", true, true, 0)
 	inside, deep := watch(t, s, "/1/d/sub", true, true, 0), watch(t, s, "/1/d/sub/a", false, true, 0)
-	later := watch(t, s, "/1/d/sub/a", false, true, 4)
+	later := watch(t, s, "/1/d/sub/a", false, true, 4) // starts after the deletion, which has index 3
 	above := watch(t, s, "/1", false, true, 0)
 	sibling := watch(t, s, "/1/da", true, true, 0)
 	nothing := watch(t, s, "/1/d/none", true, true, 0)
@@ -160,13 +167,16 @@ func TestRemovingADirectoryNotifiesWatchersBelow(t *testing.T) {
 		requireReceived(t, w, true, "delete /1/d at 3")
 	}
 	siblingSince := watch(t, s, "/1/da", false, true, 3) // etcd 3.4 mistakes /1/da for a part of /1/d.
+
+	// These watchers get no event, and stay open.
 	for _, w := range []Watcher{later, above, sibling, siblingSince, nothing} {
 		requireReceived(t, w, true)
 	}
 }
 
-// A member that is behind recovers from another member's state. Its watchers get the events that it
-// skipped. If the history no longer has those events, the watchers end.
+// A member that is behind recovers from another member's state. Its watchers get the events that it skipped. If
+// the history no longer has those events, the watchers end. The bool passed to requireReceived says whether the
+// watcher must still be open.
 func TestRecoverySendsSkippedEvents(t *testing.T) {
 	ahead, behind := New("/1"), New("/1")
 	for _, s := range []Store{ahead, behind} {
@@ -177,6 +187,8 @@ func TestRecoverySendsSkippedEvents(t *testing.T) {
 	stream, once := watch(t, behind, "/1", true, true, 1), watch(t, behind, "/1/a", false, false, 0)
 	future, other := watch(t, behind, "/1", true, true, 5), watch(t, behind, "/1/other", false, false, 0)
 	requireReceived(t, stream, true, "set /1/a at 1")
+
+	// The member behind misses events 2 to 5. Watchers are not told about the hidden node or the refresh.
 	set(t, ahead, "/1/_hidden") // 2
 	_, err := ahead.Set("/1/a", false, "", TTLOptionSet{Refresh: true})
 	require.NoError(t, err) // 3
@@ -188,6 +200,7 @@ func TestRecoverySendsSkippedEvents(t *testing.T) {
 	requireReceived(t, future, true, "set /1/b at 5")
 	requireReceived(t, other, true)
 
+	// This time, the member misses one event more than the history can hold.
 	for range historyCapacity + 1 {
 		set(t, ahead, "/1/b")
 	}
@@ -212,10 +225,11 @@ func TestACloneHasNoWatchers(t *testing.T) {
 	s := New("/1")
 	w := watch(t, s, "/1", true, true, 0)
 	set(t, s.Clone(), "/1/a")
-	requireReceived(t, w, true)
+	requireReceived(t, w, true) // The watcher is still open, and has received nothing.
 }
 
-// TestConcurrentWatchersAndWriter is for the race detector.
+// Three goroutines keep adding and removing watchers during a series of writes. The one watcher that stays must
+// get every event, and the race detector must find nothing.
 func TestConcurrentWatchersAndWriter(t *testing.T) {
 	s := New("/1")
 	done := make(chan int)

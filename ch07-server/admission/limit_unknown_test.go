@@ -54,6 +54,8 @@ func TestUnknownFieldsAreNotProposed(t *testing.T) {
 			continue
 		}
 		r := new(pb.InternalRaftRequest)
+
+		// Add unknown fields to the request, and to the messages nested up to two levels deep in it.
 		addUnknownFields(r.ProtoReflect().Mutable(kind).Message(), 2)
 		_ = m.complete(r) // this changes r even if it refuses the empty arguments
 		data, err := r.MarshalVT()

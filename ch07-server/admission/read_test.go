@@ -23,6 +23,7 @@ func (m *member) read(key string, needs Freshness, meanwhile ...func()) (values 
 	return values, err
 }
 
+// User u may read k when the read starts. The callback revokes that permission just before the read returns.
 func TestAReadFailsIfItsPermissionIsRevokedMidway(t *testing.T) {
 	m := started(t)
 	m.makeAccounts()
@@ -31,7 +32,8 @@ func TestAReadFailsIfItsPermissionIsRevokedMidway(t *testing.T) {
 	require.ErrorIs(t, err, auth.ErrPermissionDenied)
 }
 
-// A long read must finish even if an operator keeps changing permissions.
+// A long read must finish even if an operator keeps changing permissions. Here the callback grants an unrelated
+// permission during the read. The helper read returns one value for each attempt, and there must be only one.
 func TestAReadIsNotRepeatedWhenTheAuthStoreChanges(t *testing.T) {
 	m := started(t)
 	m.makeAccounts()
@@ -41,7 +43,8 @@ func TestAReadIsNotRepeatedWhenTheAuthStoreChanges(t *testing.T) {
 	require.Len(t, values, 1)
 }
 
-// If authentication is enabled while a read is running, a user without permission must not get the result.
+// If authentication is enabled while a read is running, a user without permission must not get the result. The
+// read is made by user u, who may read only k.
 func TestAuthenticationIsEnabledDuringARead(t *testing.T) {
 	m := started(t)
 	m.makeAccounts()
@@ -49,6 +52,8 @@ func TestAuthenticationIsEnabledDuringARead(t *testing.T) {
 	require.ErrorIs(t, err, auth.ErrPermissionDenied)
 }
 
+// The lagging member has applied neither the put nor the entry that permits user u to read the key "new". A local
+// (serializable) read therefore finds no value for k, and is denied access to "new".
 func TestOnlyALinearizableReadCatchesUp(t *testing.T) {
 	m, lagging := oneLagsBehind(t)
 	m.commit(put("k", "1"))

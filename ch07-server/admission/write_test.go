@@ -14,8 +14,9 @@ import (
 
 func started(t testing.TB) *member { return new(raftLog).start(t, 0) }
 
-// The last argument of write changes the auth store after the put has been checked, but before it is applied.
-// After an unrelated change, the put is proposed again and succeeds. After its permission was revoked, it fails.
+// The last argument of write changes the auth store after the put has been checked, but before it is applied, so
+// the entry is rejected and the put is checked again. After an unrelated change, the put is proposed again and
+// succeeds. After its permission was revoked, it fails. The messages cite the invariants of Control.Write.
 func TestAPermissionCanBeRevokedBeforeTheEntryIsApplied(t *testing.T) {
 	m := started(t)
 	m.makeAccounts()
@@ -25,19 +26,22 @@ func TestAPermissionCanBeRevokedBeforeTheEntryIsApplied(t *testing.T) {
 	require.NoError(t, o.err)
 	require.Len(t, o.proposed, 2, "invariant 2: an entry with an older auth revision is rejected")
 	require.NotEqual(t, o.proposed[0].Header.ID, o.proposed[1].Header.ID, "invariant 5: each proposal has its own ID")
-	require.EqualValues(t, 2, m.State.KV().Rev(), "the put was executed once")
+	require.EqualValues(t, 2, m.State.KV().Rev(), "the put was executed once") // An empty store is at revision 1.
 
 	o = m.write(m.as("u"), put("k", "2"), func() { m.forbid("k") })
 	require.ErrorIs(t, o.err, auth.ErrPermissionDenied)
 	require.Equal(t, "1", m.value("k"), "the permission was revoked before the entry was applied")
 }
 
+// The lagging member has not yet applied the entry that permits user u to write the key "new". It must catch up
+// instead of refusing the first put, and has no need to catch up for the second.
 func TestAMemberThatLagsBehindCatchesUpBeforeItRefuses(t *testing.T) {
 	m, lagging := oneLagsBehind(t)
 	require.NoError(t, lagging.write(m.as("u"), put("new", "1")).err)
 	require.NoError(t, lagging.write(m.as("u"), put("new", "2")).err)
 	require.Equal(t, 1, lagging.catchUps, "a permitted request does not wait for the leader")
 
+	// Neither u nor an anonymous client may write "secret", so these puts must not reach the log.
 	for user, want := range map[string]error{"u": auth.ErrPermissionDenied, "": auth.ErrUserEmpty} {
 		o := lagging.write(m.as(user), put("secret", "1"))
 		require.ErrorIs(t, o.err, want)
@@ -45,9 +49,10 @@ func TestAMemberThatLagsBehindCatchesUpBeforeItRefuses(t *testing.T) {
 	}
 }
 
-// A signed token carries the auth revision of the member that created it, which can be newer than the auth
-// store of the member that receives it. The entry must carry the revision at which the permission was
-// actually checked.
+// A signed token carries the auth revision of the member that created it, which can be newer than the auth store
+// of the member that receives it. The entry must carry the revision at which the permission was actually checked.
+// Here the lagging member still believes that u may read "secret". Its old revision gets the entry rejected, and
+// the second check then denies the request.
 func TestATokenCanBeNewerThanALaggingMembersAuthStore(t *testing.T) {
 	log := new(raftLog)
 	m, lagging := log.start(t, 0), log.start(t, 0)
@@ -70,7 +75,8 @@ func TestATokenCanBeNewerThanALaggingMembersAuthStore(t *testing.T) {
 	require.ErrorIs(t, o.err, auth.ErrPermissionDenied)
 }
 
-// The member that receives a write may not know yet that authentication has been enabled.
+// The member that receives a write may not know yet that authentication has been enabled. The put is then checked
+// again: it succeeds for user u, who may write k, and fails for an anonymous client.
 func TestAuthenticationIsEnabledDuringAWrite(t *testing.T) {
 	for user, want := range map[string]error{"u": nil, "": auth.ErrUserEmpty} {
 		m := started(t)
@@ -79,8 +85,9 @@ func TestAuthenticationIsEnabledDuringAWrite(t *testing.T) {
 	}
 }
 
-// User u deletes x, but is itself deleted before the entry is applied. The error must not be "user not
-// found", because the client would think that it refers to x.
+// User u deletes x, but is itself deleted before the entry is applied. The error must not be "user not found",
+// because the client would think that it refers to x. Instead, the member checks the token of u again, and refuses
+// it because it is older than the auth store.
 func TestADeletedUserIsIdentifiedAgain(t *testing.T) {
 	m := started(t)
 	m.makeAccounts()
@@ -122,8 +129,9 @@ func TestAUserSignsInWhileTheAuthStoreChanges(t *testing.T) {
 	require.ErrorIs(t, o.err, auth.ErrAuthFailed, "the password was changed before the token was created")
 }
 
-// Regression S10: if a transaction both writes and reads an old revision, the member does that read before it
-// proposes the transaction. A compaction that comes between the proposal and its execution then does no harm.
+// If a transaction both writes and reads an old revision, the member does that read before it proposes the
+// transaction. A compaction that comes between the proposal and its execution then does no harm. S10 is a row in
+// final/REGRESSIONS.md.
 func TestRegression_S10_OldRevisionsAreReadBeforeTheProposal(t *testing.T) {
 	m := started(t)
 	for _, value := range []string{"old", "new"} { // revisions 2 and 3
@@ -155,9 +163,11 @@ func TestRegression_S10_OldRevisionsAreReadBeforeTheProposal(t *testing.T) {
 	o = m.write(m.as(""), txn(), func() { m.commit(put("k", "changed")) })
 	require.NoError(t, o.err)
 	require.Len(t, o.proposed, 2, "the first entry took the other branch")
+
+	// The put of "changed" added one revision, and the second entry added the other.
 	require.Equal(t, past.GetRequestRange().Revision+2, m.State.KV().Rev(), "only the second entry wrote")
 
-	// The key exists, with an empty value.
+	// The failure branch wrote "other" with an empty value. A missing key would give "<none>".
 	require.Equal(t, "", m.value("other"))
 
 	// If the revision has already been compacted, the transaction fails without being proposed.
@@ -167,7 +177,8 @@ func TestRegression_S10_OldRevisionsAreReadBeforeTheProposal(t *testing.T) {
 	require.Empty(t, o.proposed)
 }
 
-// The quota is one byte, so no put fits. Deletions must still be accepted (regression Q2).
+// The quota is one byte, so no put fits. Deletions must still be accepted, because they are the way to free space
+// (row Q2 in final/REGRESSIONS.md).
 func TestAFullDatabaseRaisesTheAlarmOnce(t *testing.T) {
 	m := new(raftLog).start(t, 1)
 	for range 2 {
@@ -180,8 +191,10 @@ func TestAFullDatabaseRaisesTheAlarmOnce(t *testing.T) {
 	require.NoError(t, m.write(m.as(""), deletion).err, "Q2: deletions free space")
 }
 
-// An etcd 3.4 member would panic when it applied the first group of requests, so they must not be proposed.
-// The second group has a field that etcd 3.4 does not know, which must be removed.
+// An etcd 3.4 member would panic when it applied the first group of requests, so they must not be proposed. Two
+// have a name that is too long to store, one grants a nil permission, and one activates an alarm without a member
+// or a type. The second group has the field HashedPassword, which etcd 3.4 does not know and which must be
+// removed.
 func TestEtcd34CanApplyEveryEntry(t *testing.T) {
 	m := started(t)
 	long := strings.Repeat("n", 1<<16)

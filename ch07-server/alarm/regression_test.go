@@ -34,9 +34,9 @@ func everyState() (states [][]*pb.AlarmMember) {
 	return states
 }
 
-// TestRegression_M5_RestartInEveryAlarmState takes one member through all 256 combinations of alarms. In
-// each of them, the member must have the same alarms after a crash and after a clean stop, and it must be
-// possible to deactivate them all.
+// Two members and four alarm types give eight alarms, and so 256 combinations. In each combination, a member must
+// have the same alarms after a crash and after a clean stop, and it must be possible to deactivate them all.
+// Get(none) lists the alarms of every type. M5 is a row in final/REGRESSIONS.md.
 func TestRegression_M5_RestartInEveryAlarmState(t *testing.T) {
 	m := startMember(t, filepath.Join(t.TempDir(), "db"))
 	defer func() { m.stop() }()
@@ -80,9 +80,9 @@ func (e eagerTx) Unlock() {
 	e.afterCommit()
 }
 
-// TestRegression_M5_PowerOffWhileAlarmsChange simulates a power failure after every possible commit. The
-// file must reflect exactly the entries up to its consistent index, and applying the rest of the log must
-// bring the member back to where it was.
+// The test simulates a power failure after every possible commit. The file must reflect exactly the entries up to
+// its consistent index, and applying the rest of the log must bring the member back to where it was. M5 is a row
+// in final/REGRESSIONS.md.
 func TestRegression_M5_PowerOffWhileAlarmsChange(t *testing.T) {
 	activate, deactivate := pb.AlarmRequest_ACTIVATE, pb.AlarmRequest_DEACTIVATE
 	log := []*pb.AlarmRequest{
@@ -105,6 +105,9 @@ func TestRegression_M5_PowerOffWhileAlarmsChange(t *testing.T) {
 
 	m := newMember(t)
 	var images [][]byte
+
+	// The eager backend commits after every write, and then the callback copies the file. Seven of the nine
+	// entries change something.
 	m.be = eager{m.be, func() { images = append(images, m.diskImage()) }}
 	for i, r := range log {
 		m.Apply(uint64(i+1), r)

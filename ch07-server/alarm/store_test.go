@@ -185,8 +185,8 @@ func TestAlarmResponsesMatchEtcd34(t *testing.T) {
 	}
 }
 
-// Both of these requests make etcd 3.4.23 panic. The second one ends up in its log, so it panics again on
-// every restart.
+// Both of these requests make etcd 3.4.23 panic. The second one ends up in its log, so it panics again on every
+// restart. That request names neither a member nor a type, so its database key would be empty.
 func TestRequestsThatPanicEtcd34ChangeNothing(t *testing.T) {
 	m := newMember(t)
 	for _, c := range []struct {
@@ -205,7 +205,8 @@ func TestRequestsThatPanicEtcd34ChangeNothing(t *testing.T) {
 	}
 }
 
-// The recorded keys are those that etcd 3.4.23 wrote for the same alarms, in the same order.
+// The recorded keys are those that etcd 3.4.23 wrote for the same alarms, sorted as they are in the bucket. Our
+// store must write the same keys, and must be able to load and delete the keys that etcd wrote.
 func TestTheBucketHasTheFormatOfEtcd34(t *testing.T) {
 	recorded := [][]byte{
 		// NOSPACE of 1
@@ -239,6 +240,8 @@ func TestTheBucketHasTheFormatOfEtcd34(t *testing.T) {
 	require.Empty(t, read.onDisk(), "deactivating an alarm that etcd 3.4 wrote must delete its key")
 }
 
+// Each key in the bucket is an alarm, encoded as a protobuf message. The last three keys can be decoded, but the
+// store would encode those alarms differently. It could never delete such a key, so it must refuse it too.
 func TestADamagedBucketIsRefused(t *testing.T) {
 	for name, key := range map[string][]byte{
 		"not a protobuf message":  {0xff, 0xff},
@@ -279,7 +282,7 @@ func TestMetricsFollowTheAlarms(t *testing.T) {
 	m.be = newMember(t).be // like installing a snapshot from a member without alarms
 	require.NoError(t, m.Restore())
 	require.Equal(t, 0.0, gauge("abc", "CORRUPT"))
-	require.Empty(t, m.Get(none))
+	require.Empty(t, m.Get(none)) // Get(none) lists the alarms of every type.
 	m.be = own
 	require.NoError(t, m.Restore())
 	require.Equal(t, 1.0, gauge("abc", "CORRUPT"))

@@ -168,11 +168,13 @@ func TestATransactionWithAnInvalidOperationChangesNothing(t *testing.T) {
 			res := m.txn(&pb.TxnRequest{Success: []*pb.RequestOp{opPut(kvPut("k", "changed")), wrong.op}})
 			require.ErrorIs(t, res.Err, wrong.err)
 			require.Equal(t, "v2", m.value("k"))
-			require.EqualValues(t, 3, m.kv.Rev())
+			require.EqualValues(t, 3, m.kv.Rev()) // This is still the revision of the put of v2.
 		})
 	}
 }
 
+// Each comparison is with zero or the empty value. The version, revisions and lease of a missing key count as 0,
+// but every comparison of its value fails.
 func TestComparesOnAMissingKey(t *testing.T) {
 	m := newMember(t)
 	compare := func(target pb.Compare_CompareTarget, result pb.Compare_CompareResult) bool {
@@ -220,6 +222,9 @@ func TestRangeSortsFiltersAndLimits(t *testing.T) {
 		}
 		return out
 	}
+
+	// In the end, a has the value 2, was created at revision 2, and was modified at 5 (version 2). Key b has the
+	// value 1 from revision 3, and c has the value 2 from revision 4. Keys that tie stay in alphabetical order.
 	asc, desc := pb.RangeRequest_ASCEND, pb.RangeRequest_DESCEND
 	require.Equal(t, "abc", keys(&pb.RangeRequest{}))
 	require.Equal(t, "ab+", keys(&pb.RangeRequest{Limit: 2}))
@@ -255,8 +260,9 @@ func TestATargetWithoutAnOrderSortsTheFirstKeys(t *testing.T) {
 	require.True(t, resp.More)
 }
 
-// Applying a request that this server does not support must panic and leave the consistent index alone, because
-// a member that skipped the entry could diverge from the others. Requests that change nothing are supported.
+// Applying a request that this server does not support must panic and leave the consistent index alone, because a
+// member that skipped the entry could diverge from the others. An empty request and a request to list the users
+// change nothing, but they must still count as supported.
 func TestAnEntryThatCannotBeExecutedIsNeverSkipped(t *testing.T) {
 	m := newMember(t)
 	later := &pb.InternalRaftRequest{
@@ -272,17 +278,17 @@ func TestAnEntryThatCannotBeExecutedIsNeverSkipped(t *testing.T) {
 		"a query changes nothing")
 }
 
-// Regression S10: the result of applying an entry must depend only on the state and the entry. Two members
-// apply the same entries, and one of them also serves reads in between. After each entry, both must have
-// returned the same error and have the same hash.
+// The result of applying an entry must depend only on the state and the entry (row S10 in final/REGRESSIONS.md).
+// Two members apply the same entries, and one of them also serves reads in between. After each entry, both must
+// have returned the same error and have the same hash, in which case firstDisagreement returns -1.
 func TestRegression_S10_MembersAgreeAfterEveryEntry(t *testing.T) {
 	quiet, serving := newMember(t), newMember(t)
 	require.Equal(t, -1, firstDisagreement(t, quiet, serving))
 }
 
-// This test reproduces etcd's bug, to show that the scenario above would detect it. A member on which no
-// client is waiting skips the ranges in a transaction. When one of those ranges fails, the transaction
-// fails on every member except that one.
+// The test reproduces a bug of etcd (row S10 in final/REGRESSIONS.md), to show that firstDisagreement would detect
+// it. A member on which no client is waiting skips the ranges in a transaction. The entry at position 3 is a
+// transaction with a put and a range at a compacted revision, so it fails on every member except that one.
 func TestRegression_S10_SkippedRangesAreDetected(t *testing.T) {
 	quiet, serving := newMember(t), newMember(t)
 	quiet.a = withoutRanges{quiet.a}

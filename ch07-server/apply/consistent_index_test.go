@@ -88,8 +88,9 @@ var changes = []struct {
 	}}}},
 }
 
-// Regression S1: a transaction can be committed as soon as it has ended. By then, the consistent index must
-// already be that of the entry. Otherwise the entry would be applied a second time after a crash.
+// A put, a delete or a Txn request runs in one store transaction, which can be committed to disk as soon as it has
+// ended. By then, the consistent index must already be the index of the request's Raft entry. Otherwise the entry
+// would be applied a second time after a crash (row S1 in final/REGRESSIONS.md).
 func TestRegression_S1_AChangeCarriesItsConsistentIndex(t *testing.T) {
 	for _, change := range changes {
 		t.Run(change.name, func(t *testing.T) {
@@ -107,7 +108,8 @@ func TestRegression_S1_AChangeCarriesItsConsistentIndex(t *testing.T) {
 	}
 }
 
-// While the compaction can still be lost, the entry must not count as applied.
+// The consistent index must not advance before the store has been compacted. Otherwise, after a crash between the
+// two steps, the member would skip the compaction's entry as already applied.
 func TestACompactionIsOnDiskBeforeItsConsistentIndex(t *testing.T) {
 	m, kv := newHookedKV(t)
 	m.put("k", "v")
@@ -118,7 +120,8 @@ func TestACompactionIsOnDiskBeforeItsConsistentIndex(t *testing.T) {
 	require.EqualValues(t, 2, m.kv.FirstRev())
 }
 
-// Regression S11: a panic in any operation must roll back the whole change and release all locks.
+// The test makes each put or delete within a request panic in turn. The panic must roll back the whole request and
+// release all locks, so that a later put succeeds (row S11 in final/REGRESSIONS.md).
 func TestRegression_S11_APanicLeavesNothingOfTheChange(t *testing.T) {
 	for _, change := range changes {
 		for op := 1; op <= change.ops; op++ {
@@ -148,7 +151,8 @@ func TestRegression_S11_APanicLeavesNothingOfTheChange(t *testing.T) {
 	}
 }
 
-// A put that is refused inside its transaction is rolled back as well.
+// A put that keeps the value of a missing key is refused after its store transaction has begun. That transaction
+// must be rolled back, so that the revision stays at 2, the consistent index is unchanged, and the next put works.
 func TestARefusedPutChangesNothing(t *testing.T) {
 	m, _ := newHookedKV(t)
 	m.put("k", "v")

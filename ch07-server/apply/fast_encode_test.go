@@ -12,8 +12,9 @@ import (
 	"insideetcd/ch01-intro/api/mvccpb"
 )
 
-// Pieces returns a long list of key-value pairs straight from the buffer that it was read into, and inPlace says
-// whether that is expected. In either case, the bytes must be the same as those from the generated encoder.
+// Pieces returns the key-value pairs of a response straight from the buffer that they were read into. It does so
+// (inPlace) only if they take at least 16 KiB and have been neither filtered nor reordered. In either case, the
+// bytes of the response must be the same as those from the generated encoder.
 func TestPiecesMatchTheEncoding(t *testing.T) {
 	m := newMember(t)
 	for i := range 40 {

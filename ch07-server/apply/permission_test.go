@@ -84,11 +84,15 @@ func compareOf(key string) *pb.InternalRaftRequest {
 	return &pb.InternalRaftRequest{Txn: &pb.TxnRequest{Compare: []*pb.Compare{{Key: []byte(key)}}}}
 }
 
-// Permissions are checked before a request is proposed, and again when it is applied. Each row ends with the
-// error that user u gets at apply, and then the error before the proposal. They differ where etcd 3.4 omits a
-// check (regression A2), which our server must also skip at apply so that all members agree.
+// Permissions are checked before a request is proposed, and again when it is applied. Each row ends with the error
+// that user u gets at apply, and then the error before the proposal. The two differ in the rows marked A2 (see
+// final/REGRESSIONS.md). There etcd 3.4 omits a check, so our server must omit it at apply too, or the members
+// would disagree.
 func TestPermissionsThatRequestsNeed(t *testing.T) {
 	key := func(k string) []byte { return []byte(k) }
+
+	// User u has the role a, which may read the key r and write the key w. Lease 1 holds w, and lease 2 holds a
+	// key that only root may write.
 	for _, row := range []struct {
 		name          string
 		r             *pb.InternalRaftRequest
@@ -166,24 +170,24 @@ func TestAnEntryIsBoundToTheAuthRevision(t *testing.T) {
 		Name: "x", Options: &authpb.UserAddOptions{NoPassword: true}}}))
 	put.Header.ID = 2
 	require.ErrorIs(t, m.apply(put).Err, auth.ErrAuthOldRevision)
-	require.EqualValues(t, 2, m.kv.Rev())
-	require.NoError(t, m.as("u", put))
+	require.EqualValues(t, 2, m.kv.Rev()) // Only one of the three puts was executed.
+	require.NoError(t, m.as("u", put))    // m.as gives the entry the current auth revision.
 
 	require.NoError(t, m.as("root", &pb.InternalRaftRequest{AuthDisable: &pb.AuthDisableRequest{}}))
 	put.Header = nil
 	require.NoError(t, m.apply(put).Err, "nothing is checked any more")
 }
 
-// Regression A2: a transaction is permitted only if the user has permission for every key that its
-// operations return or modify, however deeply they are nested. The test generates transactions, and
-// computes the expected result by checking each of those permissions separately.
+// A transaction is permitted only if the user has permission for every key that its operations return or modify,
+// however deeply they are nested (row A2 in final/REGRESSIONS.md). The generator records in needs each permission
+// that its transaction requires, and the test checks those one by one to compute the expected result.
 func TestRegression_A2_APermittedTxnConsistsOfPermittedOperations(t *testing.T) {
 	m := newGuardedMember(t)
 	who := &auth.Info{Username: "u", Revision: m.authStore.Revision()}
 	permitted, refused := 0, 0
 	rapid.Check(t, func(rt *rapid.T) {
 		d := &txnGenerator{t: rt}
-		r := d.txn(3)
+		r := d.txn(3) // nested up to three levels deep
 		want := error(nil)
 		for _, n := range d.needs {
 			ask := m.authStore.MayRead
@@ -310,7 +314,7 @@ func TestATxnIsRefusedIfItsAuthRevisionIsOld(t *testing.T) {
 		}
 		require.Equal(t, r.Success, entry.Txn.Success)
 	}
-	check(t, hiddenPut())
+	check(t, hiddenPut()) // a transaction that contains only a nested transaction with a put
 	rapid.Check(t, func(t *rapid.T) {
 		d := &txnGenerator{t: t}
 		r := d.txn(3)
@@ -327,8 +331,8 @@ func hiddenPut() *pb.TxnRequest {
 	return &pb.TxnRequest{Success: []*pb.RequestOp{nested}}
 }
 
-// BindToAuthRevision copies the nested put into the failure branch. That copy must neither run nor appear in the
-// response.
+// The transaction from hiddenPut contains only a nested transaction, which puts w=v. BindToAuthRevision copies
+// that put, without its value, into the failure branch. The copy must neither run nor appear in the response.
 func TestATxnBoundToAnAuthRevisionHasTheSameResponse(t *testing.T) {
 	m := newMember(t)
 	r := hiddenPut()
@@ -344,7 +348,9 @@ func TestATxnBoundToAnAuthRevisionHasTheSameResponse(t *testing.T) {
 	require.Equal(t, "v", m.value("w"))
 }
 
-// These are the outcomes on etcd 3.4, which checks the keys of a lease one by one.
+// User u may write the keys b and w, and may only read r. The outcomes are those of etcd 3.4, which checks the
+// keys of a lease one by one. If the lease has no keys, it therefore checks nothing, not even the user or the auth
+// revision.
 func TestRevokingALeaseNeedsWritePermissionForEachKey(t *testing.T) {
 	for _, row := range []struct {
 		name        string

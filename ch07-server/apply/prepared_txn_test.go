@@ -8,7 +8,8 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 )
 
-// A transaction that went through PrepareTxn must have the same response as one that did not, including the
+// PrepareTxn does the reads at old revisions (opRev) in advance and leaves them out of the proposal, and Complete
+// inserts their results into the response. The response must be the same as without PrepareTxn, including the
 // revisions in its headers.
 func TestAPreparedTransactionHasTheSameResponse(t *testing.T) {
 	prepared, plain := newMember(t), newMember(t)
@@ -27,6 +28,7 @@ func TestAPreparedTransactionHasTheSameResponse(t *testing.T) {
 		{opPut(kvPut("d", "1")), opRev("d", -1), opRev("k", 2)}, // a negative revision means the current one
 		{opPut(kvPut("d", "2")), opRev("d", -1)},
 	} {
+		// The failure branch never runs, so its read of a future revision must not cause an error.
 		r := &pb.TxnRequest{Success: ops, Failure: []*pb.RequestOp{opRev("k", 1000)}}
 		s, err := PrepareTxn(prepared.kv, prepared.lessor, r)
 		require.NoError(t, err)

@@ -71,7 +71,7 @@ func TestAPutReturnsThePreviousKeyValueOnlyWhenAsked(t *testing.T) {
 	require.Nil(t, put(&pb.PutRequest{IgnoreValue: true}).PrevKv, "it was read, but not asked for")
 	shown := put(&pb.PutRequest{Value: []byte("3"), PrevKv: true}).PrevKv
 	require.Equal(t, "2", string(shown.Value()))
-	require.EqualValues(t, 4, shown.ModRevision())
+	require.EqualValues(t, 4, shown.ModRevision()) // The three earlier puts had the revisions 2, 3 and 4.
 }
 
 func TestADeleteReturnsTheDeletedKeys(t *testing.T) {

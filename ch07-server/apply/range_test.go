@@ -51,7 +51,7 @@ func TestTheLimitIsAppliedAfterFilteringAndSorting(t *testing.T) {
 			tc.r.Key, tc.r.RangeEnd, tc.r.Limit = []byte("a"), []byte{0}, 1
 			resp := m.get(tc.r)
 			require.Equal(t, tc.want, keysOf(resp))
-			require.EqualValues(t, 4, resp.Count)
+			require.EqualValues(t, 4, resp.Count) // Count ignores both the filters and the limit.
 		})
 	}
 }
@@ -78,11 +78,12 @@ func TestAPageOfAscendingKeysReadsOnlyOneKeyMore(t *testing.T) {
 		view := &countingView{ReadView: m.kv}
 		resp, err := Range(view, &pb.RangeRequest{Key: []byte("a"), RangeEnd: []byte{0}, Limit: 2, SortOrder: order})
 		require.NoError(t, err)
-		require.Equal(t, "ab+", keysOf(resp))
+		require.Equal(t, "ab+", keysOf(resp)) // The plus sign means that More is set.
 		require.Equal(t, 3, view.read, "order %v", order)
 	}
 }
 
+// Each value is the revision at which it was written. Revision 0 in a request means the current one, which is 4.
 func TestARangeReadsTheRequestedRevision(t *testing.T) {
 	m := newMember(t)
 	m.put("a", "2")

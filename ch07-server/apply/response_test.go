@@ -71,6 +71,7 @@ func TestResponsesMatchTheGeneratedEncoding(t *testing.T) {
 }
 
 func TestADamagedStoredValueIsAnErrorNotAPanic(t *testing.T) {
+	// The stored bytes begin a protobuf field (0x0a), and end in the middle of its length (0xff).
 	_, err := (&RangeResponse{Kvs: []mvccpb.RawKeyValue{{0x0a, 0xff}}}).Proto()
 	require.Error(t, err)
 }

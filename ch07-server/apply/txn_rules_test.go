@@ -101,10 +101,11 @@ func TestEveryTargetAndResultOfACompare(t *testing.T) {
 	}
 }
 
-// These are the errors that etcd 3.4.23 returns. An invalid put anywhere in the chosen branches takes
-// precedence over an invalid range. Branches that are not chosen are not checked.
+// Puts are checked before ranges, as in etcd 3.4.23. The error of an invalid put therefore wins, even if an invalid
+// range comes earlier in the transaction. Branches that are not chosen are not checked, and a transaction that
+// fails a check writes nothing.
 func TestTheOrderOfTheTransactionChecks(t *testing.T) {
-	badPut := opPut(&pb.PutRequest{Key: []byte("none"), IgnoreValue: true})
+	badPut := opPut(&pb.PutRequest{Key: []byte("none"), IgnoreValue: true}) // There is no value to keep.
 	badRange := opRev("k", 99)
 	good := opPut(kvPut("k", "changed"))
 	nested := func(ops ...*pb.RequestOp) *pb.RequestOp { return opTxn(&pb.TxnRequest{Success: ops}) }
@@ -173,6 +174,8 @@ func TestTheRevisionsThatATransactionCanRead(t *testing.T) {
 	}
 }
 
+// A transaction is read-only if none of its branches writes, at any depth. It is serializable if it also has at
+// least one read, and all of its reads are serializable. Comparisons alone need the latest state.
 func TestWhichTransactionsOnlyRead(t *testing.T) {
 	read := opGet(&pb.RangeRequest{Key: []byte("k")})
 	local := opGet(&pb.RangeRequest{Key: []byte("k"), Serializable: true})

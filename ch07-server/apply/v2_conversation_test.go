@@ -46,7 +46,7 @@ type v2Response struct {
 func TestV2EntriesMatchARecordingOfEtcd(t *testing.T) {
 	saved, err := os.ReadFile(recordedV2)
 	require.NoError(t, err)
-	lines, err := os.ReadFile(recordedV2 + "l")
+	lines, err := os.ReadFile(recordedV2 + "l") // The .jsonl file has one recorded step per line.
 	require.NoError(t, err)
 	m := newV2Member(t)
 	m.begin(saved)
@@ -66,10 +66,11 @@ func TestV2EntriesMatchARecordingOfEtcd(t *testing.T) {
 			require.NoError(t, err)
 			require.Equal(t, withoutCounts(saved), withoutCounts(got), place)
 		case s.Hear != "" && recorded.Action == v2store.Expire && recorded.Index() > m.tree.Index():
+			// A watch reported that a key expired, so etcd must have applied a SYNC entry at this point.
 			m.do(&pb.Request{Method: "SYNC", Time: recorded.PrevNode.Expiration.UnixNano()})
 			require.Equal(t, recorded.Index(), m.tree.Index(), place)
 		case s.Do == "" || s.Form["wait"] == "true" || recorded.ErrorCode >= 200:
-			// Neither a watch nor a request that the HTTP layer refuses produces an entry.
+			// Watches produce no entry. Nor do requests that the HTTP layer refuses, with codes from 200 up.
 		default:
 			requests++
 			m.replay(s, recorded, place)

@@ -108,6 +108,8 @@ func TestTheFieldsOfAV2RequestChooseTheOperation(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, row.want, got, "wrong operation for the v2 request %s", what)
 	}
+
+	// The remaining requests work on directories. A POST names its new key after the index, which is 2.
 	m := newV2Member(t)
 	require.Equal(t, v2store.Create, m.event(&pb.Request{Method: "PUT", Path: "/1/d", Dir: true, PrevExist: no}).Action)
 	require.Equal(t, "/1/d/00000000000000000002", m.event(&pb.Request{Method: "POST", Path: "/1/d"}).Node.Key)
@@ -133,12 +135,12 @@ func TestV2KeysExpireByTheTimeOfTheEntry(t *testing.T) {
 	m.event(&pb.Request{Method: "PUT", Path: "/1/k", Val: "v", Expiration: end.UnixNano()})
 	m.now = end.Add(time.Hour)
 	require.Equal(t, "v", *m.event(&pb.Request{Method: "QGET", Path: "/1/k"}).Node.Value)
-	require.Equal(t, Result{}, m.do(at(-1)))
+	require.Equal(t, Result{}, m.do(at(-1))) // one nanosecond too early
 	require.True(t, m.tree.HasTTLKeys(), "a key expires by the time of the entry")
 	require.Equal(t, Result{}, m.do(at(0)))
 	require.False(t, m.tree.HasTTLKeys())
 	require.True(t, v2store.IsKeyNotFound(m.do(&pb.Request{Method: "QGET", Path: "/1/k"}).Err))
-	require.EqualValues(t, 2, m.tree.Index())
+	require.EqualValues(t, 2, m.tree.Index()) // The PUT and the expiry count as one change each.
 }
 
 func TestARefreshChangesTheExpirationOnly(t *testing.T) {
@@ -161,8 +163,9 @@ func TestARefreshChangesTheExpirationOnly(t *testing.T) {
 
 const someMember = ids.ID(0x8e9e05c52164694d)
 
-// A PUT to certain paths sets the attributes of a member instead of a key. The paths that publish a member
-// were tried on etcd 3.4.23, where `member list` then shows the new name.
+// If the path of a PUT contains /0/members/ID/attributes anywhere, the PUT publishes a member: it sets that
+// member's attributes instead of a key. The next-to-last element of the path chooses the member, and someMember
+// is 8e9e05c52164694d. The paths that publish were tried on etcd 3.4.23.
 func TestWhichPathsPublishAMember(t *testing.T) {
 	for _, row := range []struct {
 		path      string
@@ -186,7 +189,7 @@ func TestWhichPathsPublishAMember(t *testing.T) {
 		require.Equal(t, row.publishes, m.cluster.Member(someMember).Name == "renamed",
 			"%s must publish a member if and only if it does in etcd 3.4", row.path)
 		require.Equal(t, row.publishes, res.Resp == nil, row.path)
-		require.EqualValues(t, 2, m.tree.Index(), row.path)
+		require.EqualValues(t, 2, m.tree.Index(), row.path) // AddMember and the PUT made one change each.
 
 		// Published attributes are stored at their standard path, and not at the path in the request.
 		_, err := m.tree.Get(row.path, false)
@@ -220,12 +223,13 @@ func TestAttributesThatPanicEtcdAreRefused(t *testing.T) {
 		res := m.do(&r)
 		require.ErrorIs(t, res.Err, ErrNoAttributes, name)
 		require.ErrorContains(t, res.Err, r.Path, name)
-		require.EqualValues(t, 1, m.tree.Index(), name)
+		require.EqualValues(t, 1, m.tree.Index(), name) // Only AddMember has changed the tree.
 		require.Equal(t, "same", m.cluster.Member(someMember).Name, name)
 	}
 }
 
-// The cluster version applies to all members, so a member that does not support it must stop.
+// A PUT to /0/version sets the cluster version. If that version is malformed or newer than 3.4, ApplyV2Request
+// returns an error, which stops the member.
 func TestAnUnsupportedClusterVersionIsAnError(t *testing.T) {
 	m := newV2Member(t)
 	put := func(value string) error {
@@ -233,7 +237,7 @@ func TestAnUnsupportedClusterVersionIsAnError(t *testing.T) {
 		return err
 	}
 	require.NoError(t, put("3.4.0"))
-	require.Equal(t, []string{"3.4.0"}, m.heard)
+	require.Equal(t, []string{"3.4.0"}, m.heard) // The applier has reported the new version.
 	require.Error(t, put("three"))
 	require.ErrorIs(t, put("3.5.0"), membership.ErrClusterVersionTooHigh)
 	require.Equal(t, v2store.Set, m.event(&pb.Request{Method: "PUT", Path: "/1/version", Val: "three"}).Action,

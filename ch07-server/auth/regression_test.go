@@ -43,6 +43,8 @@ func TestRegression_S16_PowerFailureDuringAuthChanges(t *testing.T) {
 	}
 	m := newMember(t)
 	var images [][]byte
+
+	// This backend commits after every write. Each image is a copy of the file just after one commit.
 	m.be = eager{m.be, func() { images = append(images, m.image()) }}
 	for _, r := range log {
 		_ = m.apply(r)
@@ -74,7 +76,7 @@ func TestRegression_S17_PermissionsComeWithTheSnapshot(t *testing.T) {
 	require.ErrorIs(t, follower.writes("v", "k"), ErrPermissionDenied)
 
 	leader.must(revokeRole("u", "a"), grantRole("v", "a"), grant("a", anything, "m", ""))
-	follower.be = leader.be
+	follower.be = leader.be // as if the follower had received the leader's snapshot
 	require.NoError(t, follower.Restore())
 	for _, m := range []*member{leader, follower} {
 		require.EqualValues(t, leader.Revision(), m.Revision())
@@ -83,7 +85,7 @@ func TestRegression_S17_PermissionsComeWithTheSnapshot(t *testing.T) {
 		require.NoError(t, m.writes("v", "m"))
 	}
 
-	// A snapshot can also turn authentication off.
+	// A snapshot can also turn authentication off. This one is from a new member, whose auth revision is 1.
 	off := newMember(t)
 	follower.be = off.be
 	require.NoError(t, follower.Restore())

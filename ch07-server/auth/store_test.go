@@ -28,16 +28,18 @@ func TestUsersAndRolesAreStoredAsInEtcd(t *testing.T) {
 		userAddWithout("np"), grantRole("np", "b"), grantRole("np", "a"), grantRole("np", "a"))
 	require.Equal(t, map[string]string{
 		"auth/authRevision": "000000000000000a", // 9 changes; np had role a already
-		"authRoles/a": "0a0161" +
-			"1208" + "0801" + "120163" + "1a0164" +
-			"1203" + "12016b" +
-			"1208" + "0801" + "12016b" + "1a0100",
+		"authRoles/a": "0a0161" + // the name, a
+			"1208" + "0801" + "120163" + "1a0164" + // write from c up to d
+			"1203" + "12016b" + // read k
+			"1208" + "0801" + "12016b" + "1a0100", // write from k onward
 		"authRoles/b":  "0a0162",
-		"authUsers/np": "0a026e70" + "1a0161" + "1a0162" + "22020801",
+		"authUsers/np": "0a026e70" + "1a0161" + "1a0162" + "22020801", // np, roles a and b, no password
 	}, m.onDisk())
 
 	m.must(userAdd("u", "p"), grantRole("u", "b"))
 	u := m.onDisk()["authUsers/u"]
+
+	// The record holds the name u, a bcrypt hash that starts with "$2a$04", role b, and empty options (2200).
 	require.Regexp(t, "^0a0175123c243261243034[0-9a-f]+1a01622200$", u, "missing options must be stored as empty ones")
 
 	// The record has 3 bytes for the name, 62 for the hash, 3 for the role and 2 for the options.
@@ -120,8 +122,8 @@ func TestARefusedRequestChangesNothing(t *testing.T) {
 	require.Equal(t, []string{"a"}, m.Roles())
 }
 
-// A user has the union of the permissions of all of the user's roles, and that union must cover every
-// requested key.
+// A user has the union of the permissions of all of the user's roles, and that union must cover every requested
+// key. The table lists reads by u. Root may do all of them, and v, who has no role, may do none.
 func TestPermissionsOfAUser(t *testing.T) {
 	m := newMember(t)
 	m.must(withRoot()...)
@@ -160,6 +162,7 @@ func TestPermissionsOfAUser(t *testing.T) {
 	require.ErrorIs(t, m.writes("u", "c"), ErrPermissionDenied, "the key is read-only")
 	require.ErrorIs(t, m.reads("x", "c", ""), ErrPermissionDenied, "an unknown user")
 
+	// A caller without credentials is refused. MustBeRoot and HasRole look at roles, and user x does not exist.
 	require.ErrorIs(t, m.MayRead(nil, interval.Point(nil)), ErrUserEmpty)
 	require.ErrorIs(t, m.MayRead(&Info{}, interval.Point(nil)), ErrUserEmpty)
 	require.ErrorIs(t, m.MustBeRoot(nil), ErrUserEmpty)
@@ -173,7 +176,7 @@ func TestPermissionsOfAUser(t *testing.T) {
 	// Changes to roles take effect immediately.
 	m.must(grant("odd", reading, "o", ""))
 	require.NoError(t, m.reads("u", "o", ""), "a permission of a role is valid for its users")
-	early := m.as("u")
+	early := m.as("u") // This identity carries the auth revision from before the next change.
 	m.must(revokeRole("u", "low"))
 	require.ErrorIs(t, m.MayRead(early, Keys([]byte("x"), nil)), ErrAuthOldRevision, "checked before the change")
 	require.NoError(t, m.reads("u", "x", ""))
@@ -210,7 +213,8 @@ func TestTokensReflectChangesToUsers(t *testing.T) {
 	token, err := m.Authenticate(At{Index: 44}, &pb.InternalAuthenticateRequest{Name: "u", SimpleToken: "secret"})
 	require.NoError(t, err)
 
-	// The fake provider returns the user, the index, the secret and the auth revision.
+	// The fake provider returns the user, the index, the secret and the auth revision, which is 5 after four
+	// changes. From then on, it accepts the user's name as a token.
 	require.Equal(t, "u 44 secret 5", token)
 	ctx := WithCredentials(context.Background(), Credentials{Token: "u", CommonName: "root"})
 	who, err := m.Identify(ctx, true)
@@ -282,8 +286,8 @@ func TestPasswords(t *testing.T) {
 	require.ErrorIs(t, err, ErrNoPasswordUser, "3.4 stores a password and then ignores it")
 }
 
-// Every member that applies an entry must store the same hash, and a standard bcrypt implementation must be
-// able to verify it.
+// Every member that applies an entry must store the same hash, and a standard bcrypt implementation must be able to
+// verify it. The salt is derived from the entry, so equal passwords in different entries get different hashes.
 func TestABcryptHashDependsOnItsEntryAlone(t *testing.T) {
 	one, other := newMember(t), newMember(t)
 	for _, m := range []*member{one, other} {
@@ -325,7 +329,7 @@ func TestNoPasswordAndNoHashIsLogged(t *testing.T) {
 	m.must(&pb.InternalAuthenticateRequest{Name: "u", Password: "hunter5", SimpleToken: "hunter6"})
 	require.Contains(t, log.String(), "user-name=u")
 	require.NotContains(t, log.String(), "hunter")
-	require.NotContains(t, log.String(), "$2a$")
+	require.NotContains(t, log.String(), "$2a$") // the prefix of a bcrypt hash
 }
 
 // Each pair is a key and a range end. CheckPermission, which runs before a grant is proposed, must refuse an

@@ -71,6 +71,8 @@ func mustProvide(t *testing.T, spec string) TokenProvider {
 	return p
 }
 
+// The token is signed at auth revision 41, and must still report 41 when it is checked at revision 99. A signed
+// token needs no random secret in its log entry.
 func TestSignedTokensCarryNameAndRevision(t *testing.T) {
 	for _, spec := range []string{
 		"jwt,sign-method=RS256,priv-key=DIR/rsa.key", "jwt,sign-method=PS384,priv-key=DIR/rsa.key,pub-key=DIR/rsa.pub",
@@ -102,7 +104,7 @@ func TestASignedTokenExpires(t *testing.T) {
 		require.NoError(t, err)
 		time.Sleep(10*time.Minute - 2*time.Second)
 		require.Equal(t, "al", owner(p, token))
-		time.Sleep(3 * time.Second)
+		time.Sleep(3 * time.Second) // The token is now invalid, so it has no owner.
 		require.Equal(t, "", owner(p, token), "regression A6: every token that a member issues must expire")
 	})
 }
@@ -226,7 +228,7 @@ func TestAuthTokenOptions(t *testing.T) {
 		{"jwt,sign-method=RS256,priv-key=DIR/ec.key", "priv-key:"},
 		{"jwt,sign-method=RS256,pub-key=DIR/hmac", "pub-key:"},
 		{"jwt,sign-method=RS256,priv-key=DIR/rsa.key,pub-key=DIR/other.pub", "do not belong together"},
-		{"jwt,sign-method=ES256,priv-key=DIR/ec384.key", "sign a token"},
+		{"jwt,sign-method=ES256,priv-key=DIR/ec384.key", "sign a token"}, // ES256 needs a 256-bit key.
 		{"jwt,sign-method=HS256,pub-key=DIR/hmac", "missing key data"},
 		{"jwt,sign-method=RS256,priv-key=DIR/rsa.key,ttl=0s", "ttl=0s"},
 		{"jwt,sign-method=RS256,priv-key=DIR/rsa.key,ttl=-1s", "ttl=-1s"},

@@ -53,6 +53,8 @@ func owner(p TokenProvider, token string) string {
 	return who.Username
 }
 
+// A simple token consists of the secret in its log entry, a dot, and the index of that entry, as in etcd. A secret
+// is 16 random letters.
 func TestASimpleTokenIsASecretAndAnIndex(t *testing.T) {
 	s := enabledTokens(0)
 	token, err := s.Assign(Entry{Index: 102, Secret: "DFQOvjOBfMIMNlDp"}, "al", 7)
@@ -67,6 +69,7 @@ func TestASimpleTokenIsASecretAndAnIndex(t *testing.T) {
 	}
 }
 
+// A simple token stores no auth revision, so Info reports the current one that it is given, here 42.
 func TestATokenHasItsUserAndTheCurrentRevision(t *testing.T) {
 	s := enabledTokens(0)
 	token := sign(t, s, "al", 5)
@@ -79,8 +82,8 @@ func TestATokenHasItsUserAndTheCurrentRevision(t *testing.T) {
 	}
 }
 
-// A token is valid for 300 seconds after its last use, and expired tokens do not stay in memory (invariants
-// 2 and 3).
+// A token is valid for one TTL after its last use (invariant 2 of simpleTokens). After that, owner returns "" for
+// it. Expired tokens must not stay in memory (regression A6).
 func TestATokenLivesAsLongAsItIsUsed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := enabledTokens(DefaultTokenTTL)
@@ -152,6 +155,8 @@ func TestATokenIssuedByAnotherMember(t *testing.T) {
 	require.Equal(t, "", owner(s, s.NewSecret()+".99"))
 }
 
+// This test is mainly for the race detector. A token may be reported as invalid (owner returns ""), but never as
+// belonging to another user.
 func TestTokensAreSafeForConcurrentUse(t *testing.T) {
 	s := enabledTokens(0)
 	var all sync.WaitGroup
@@ -204,6 +209,7 @@ func TestATokenOutlivesASnapshotWithTheSameAuthRevision(t *testing.T) {
 	m.must(userAdd("al", "old"), enable)
 	token := sign(t, tokens, "al", m.index)
 
+	// Reloading the unchanged database has the same effect as a snapshot with the same auth revision.
 	require.NoError(t, m.Restore())
 	require.Equal(t, "al", owner(tokens, token))
 }
@@ -229,6 +235,8 @@ func TestATokenDoesNotOutliveASnapshotInWhichAuthenticationWasDisabled(t *testin
 	require.NotEmpty(t, sign(t, tokens, Root, leader.index), "the follower must issue new tokens")
 }
 
+// A stream identifies its user with the context from KeepIdentity. Each such check must count as a use of the
+// token, so that a token with a TTL of one minute is still valid after two minutes.
 func TestAStreamKeepsItsTokenFromExpiring(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newMember(t)
@@ -261,6 +269,8 @@ func (m *applyingMember) AppliedIndex() uint64 {
 	return m.applied
 }
 
+// The first lookup misses the token, so the provider asks for the member's applied index. The fake member applies
+// the token's entry at that very moment. The provider must then look again instead of refusing the token.
 func TestTokenIsValidIfItsEntryIsAppliedDuringTheLookup(t *testing.T) {
 	s := enabledTokens(0)
 	secret := s.NewSecret()

@@ -35,6 +35,9 @@ func TestTheWaterfallHasThePrintedHops(t *testing.T) {
 			require.Contains(t, printed, strings.ReplaceAll(h.Value, " ", "="))
 		}
 	}
+
+	// Each row is a goroutine: the caller, the Raft node, the Raft loop, the one that saves to disk, or the apply
+	// loop.
 	require.Equal(t, "call call node loop disk loop apply apply apply call", strings.Join(rows, " "))
 	require.Len(t, regexp.MustCompile(`\.go:\d+`).FindAllString(printed, -1), len(w.Hops))
 	require.Contains(t, printed, fmt.Sprintf("%s:%d  %s", w.Code.File, w.Code.Line, w.Code.Function))
@@ -60,8 +63,9 @@ func TestTheFramesHaveThePrintedEntries(t *testing.T) {
 	}
 }
 
-// If the state in a frame contradicts its caption, the caption is replaced by the sentence in differs, which
-// blames a planted bug. These scenes were recorded without such a bug, so they must not contain that sentence.
+// A planted bug is one that a reader turns on deliberately. If the state in a frame contradicts its caption, the
+// frame shows the text differs.EN instead, which blames such a bug. These scenes were recorded without planted
+// bugs, so they must not contain that text.
 func TestOnlyPlantedBugsContradictACaption(t *testing.T) {
 	for _, name := range []string{"auth", "full", "members", "open", "replace", "start", "v2"} {
 		recording, err := os.ReadFile("../book/recordings/" + name + ".json")
@@ -70,8 +74,8 @@ func TestOnlyPlantedBugsContradictACaption(t *testing.T) {
 	}
 }
 
-// Both captions expect the result "OK". The second put fails instead, so its frame must replace the caption with
-// the sentence in differs, and name the contradicting field under "wrong".
+// Both captions expect the result "OK", but the second put fails. Its frame must replace the caption with a
+// standard warning (the variable "differs"), and name the contradicting field under "wrong".
 func TestAFrameFlagsTheFactThatContradictsItsCaption(t *testing.T) {
 	var picture lang.Picture
 	succeeds := caption{Request: "put", EN: "The put succeeds.", Expect: facts{"result": "OK"}}

@@ -106,6 +106,8 @@ func TestAResponseIsSentOnlyAfterItsEntryIsApplied(t *testing.T) {
 	require.EqualValues(t, 2, m.KV().ConsistentIndex())
 }
 
+// A snapshot takes its voters from the applied ConfState, so the test checks that state. Adding the member makes it
+// a voter. Adding it again is refused, and the error goes to the caller that waits for request ID 5.
 func TestAConfChangeDeterminesTheVotersInTheNextSnapshot(t *testing.T) {
 	m := newManualServer(t, quietConfig(t))
 	m.commit(m.join())
@@ -142,6 +144,7 @@ func TestTheRaftLoopWaitsForConfChanges(t *testing.T) {
 	m := newManualServer(t, quietConfig(t))
 
 	// Entry 1 is a conf change. The Raft loop must pass on all three entries, and then wait for entry 1.
+	// The fake handler records that wait, and ends it with ErrStopped.
 	entries := m.save(m.join(), raftpb.Entry{}, m.publish())
 	h := &recordingHandler{r: m.r}
 	require.ErrorIs(t, m.r.handle(raft.Ready{CommittedEntries: entries}, h), ErrStopped,
@@ -227,6 +230,8 @@ var large = strings.Repeat("v", 10_000)
 
 func backlog(s *EtcdServer) int { return int(s.CommittedIndex() - s.AppliedIndex()) }
 
+// The follower's apply loop stalls, and its queue has room for only five large values. Its backlog of committed but
+// unapplied entries must stay small, while the leader completes all 30 puts. Afterward, the follower must catch up.
 func TestTheLeaderContinuesWithoutAFollowerWhoseDatabaseStalls(t *testing.T) {
 	withStallingApply(t, func(t *testing.T, leader *EtcdServer, followers []*EtcdServer, stall stallFunc) {
 		slow, term := followers[0], leader.Term()
@@ -262,6 +267,8 @@ func TestProposalsWaitForALeaderWhoseDatabaseIsSlow(t *testing.T) {
 	})
 }
 
+// The leader's apply loop stalls, and its queue has room for only five large values. Its backlog of committed but
+// unapplied entries must stay small, and another member must take over so that puts succeed again.
 func TestALeaderWhoseDatabaseStallsTransfersLeadership(t *testing.T) {
 	withStallingApply(t, func(t *testing.T, leader *EtcdServer, followers []*EtcdServer, stall stallFunc) {
 		stall(leader)

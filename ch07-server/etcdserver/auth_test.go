@@ -108,6 +108,8 @@ func rangeAs(t testing.TB, s *EtcdServer, user, key string, serializable bool) e
 	return err
 }
 
+// The helper makeAccounts enables authentication, and signs in root and u, who may read and write only the keys
+// from k up to n. In these tests a token is simply the name of a signed-in user, so "stolen" is invalid.
 func TestRequestsNeedAUserWithPermission(t *testing.T) {
 	s := started(t, withAuth(config(t.TempDir())))
 	put(t, s, "k", "v")
@@ -134,6 +136,7 @@ func TestRequestsNeedAUserWithPermission(t *testing.T) {
 	_, err = s.DeleteRange(as(t, "u"), &pb.DeleteRangeRequest{Key: []byte("k"), RangeEnd: []byte{0}})
 	require.ErrorIs(t, err, auth.ErrPermissionDenied)
 
+	// Root's password is "of root", so both of these are wrong.
 	for _, password := range []string{"", "of u"} {
 		_, err = s.Authenticate(t.Context(), &pb.AuthenticateRequest{Name: "root", Password: password})
 		require.ErrorIs(t, err, auth.ErrAuthFailed)
@@ -145,8 +148,9 @@ func TestRequestsNeedAUserWithPermission(t *testing.T) {
 	put(t, s, "secret", "not of u")
 }
 
-// Root may list all users and roles, whereas u may see only its own account and role. The second half takes away
-// the permission, role, password and account of u in turn, and then checks the auth status.
+// Root may list all users and roles. User u may see only its own account and its role, "a", which covers the keys
+// from k up to n. The second half takes away the permission, role, password and account of u in turn, and then
+// checks the auth status.
 func TestUsersAndRolesAreListed(t *testing.T) {
 	s := started(t, withAuth(config(t.TempDir())))
 	makeAccounts(t, s)
@@ -181,7 +185,7 @@ func TestUsersAndRolesAreListed(t *testing.T) {
 	_, err = s.RoleDelete(root, &pb.AuthRoleDeleteRequest{Role: "a"})
 	require.NoError(t, err)
 	_, err = s.UserChangePassword(root, &pb.AuthUserChangePasswordRequest{
-		Name: "u", Password: "new", HashedPassword: "of 3.5",
+		Name: "u", Password: "new", HashedPassword: "of 3.5", // HashedPassword is ignored if Password is set.
 	})
 	require.NoError(t, err)
 	require.ErrorIs(t, putAs(t, s, "u", "k"), auth.ErrInvalidAuthToken)
@@ -204,10 +208,10 @@ func TestUsersAndRolesAreListed(t *testing.T) {
 func TestARequestIsBoundToTheAuthRevision(t *testing.T) {
 	s := started(t, withAuth(config(t.TempDir())))
 	makeAccounts(t, s)
-	bound := fmt.Sprintf("u@%d", s.AuthStore().Revision())
+	bound := fmt.Sprintf("u@%d", s.AuthStore().Revision()) // a token for u that carries the current auth revision
 	require.NoError(t, putAs(t, s, bound, "k"))
 	require.NoError(t, rangeAs(t, s, bound, "k", false))
-	permit(t, s, as(t, "root"), "x", "")
+	permit(t, s, as(t, "root"), "x", "") // This lets u use the key x, and increments the auth revision.
 	require.ErrorIs(t, putAs(t, s, bound, "k"), auth.ErrAuthOldRevision)
 	require.ErrorIs(t, rangeAs(t, s, bound, "k", false), auth.ErrAuthOldRevision)
 	require.ErrorIs(t, rangeAs(t, s, bound, "k", true), auth.ErrAuthOldRevision)
@@ -238,6 +242,8 @@ func TestUsersCanSignInWhileTheAuthStoreChanges(t *testing.T) {
 	t.Cleanup(s.Stop)
 	<-s.ReadyNotify()
 	makeAccounts(t, s)
+
+	// The server calls busy.change just before it applies a sign-in, and busy.n counts those attempts.
 	const enough = 10 // stop changing after this many attempts, so that a failing test ends
 	busy.change = func(n int) {
 		if n < enough {
@@ -283,6 +289,8 @@ func TestAPermissionCanBeRevokedBetweenCheckAndApply(t *testing.T) {
 			t.Cleanup(s.Stop)
 			<-s.ReadyNotify()
 			makeAccounts(t, s)
+
+			// The server calls hold.change just before it applies the put, and then sets the field to nil.
 			hold.change = func() {
 				if want == nil {
 					require.NoError(t, s.AuthStore().UserAdd(auth.At{}, &pb.AuthUserAddRequest{Name: "x"}))
@@ -326,6 +334,8 @@ func TestAuthenticationIsEnabledBetweenCheckAndApply(t *testing.T) {
 				s.AuthStore().UserGrantRole(auth.At{}, &pb.AuthUserGrantRoleRequest{User: "root", Role: "root"}))
 			require.NoError(t,
 				s.AuthStore().UserGrantRole(auth.At{}, &pb.AuthUserGrantRoleRequest{User: "u", Role: "root"}))
+
+			// The server calls hold.change just before it applies the put, and then sets the field to nil.
 			hold.change = func() { require.NoError(t, s.AuthStore().Enable(auth.At{})) }
 			require.Equal(t, row.want, putAs(t, s, row.user, "k"))
 			require.Nil(t, hold.change, "the put was never proposed")
@@ -371,12 +381,13 @@ func TestRegression_A4_LeasesShowKeysToUsersWhoMayReadThem(t *testing.T) {
 	require.ErrorIs(t, err, auth.ErrPermissionDenied)
 	_, err = s.LeaseRevoke(as(t, "root"), &pb.LeaseRevokeRequest{ID: 8})
 	require.NoError(t, err)
-	require.NoError(t, list(as(t, "u")))
+	require.NoError(t, list(as(t, "u"))) // Only lease 7 is left.
 }
 
-// This test checks three things in a cluster. A change made through one member takes effect on all of them.
-// A lease expires even though no user is signed in to revoke it. A member that was cut off has the current
-// permissions after it installs a snapshot (regression S17).
+// This test checks three things in a cluster. A change made through one member takes effect on all of them. A lease
+// expires even though no user is signed in to revoke it. A member that was cut off has the current permissions
+// after it installs a snapshot (regression S17). At first, u may use the keys from k up to n. During the partition,
+// u loses those and gains x.
 func TestRegression_S17_AFollowerUsesThePermissionsInItsSnapshot(t *testing.T) {
 	inClusterOf(t, 3, withAuth, func(t *testing.T, c *testCluster, members []*EtcdServer) {
 		leader, followers := leaderOf(members)
@@ -408,6 +419,8 @@ func TestRegression_S17_AFollowerUsesThePermissionsInItsSnapshot(t *testing.T) {
 		for range 40 {
 			require.NoError(t, putAs(t, leader, "u", "x"))
 		}
+
+		// The last argument makes the read serializable, so that the member serves it without a leader.
 		require.NoError(t, rangeAs(t, lagging, "u", "k", true),
 			"the member that is cut off still has the old permissions")
 		c.heal(lagging)
@@ -427,13 +440,13 @@ func TestRegression_S17_AFollowerUsesThePermissionsInItsSnapshot(t *testing.T) {
 	})
 }
 
-// A member that lags behind may not know a permission that was just granted. It catches up before
-// it refuses.
+// A member that lags behind may not know a permission that was just granted, so it must catch up before it refuses.
+// Each round grants u a new key through one follower, and immediately writes that key through the other.
 func TestAFollowerCatchesUpBeforeItRefuses(t *testing.T) {
 	inClusterOf(t, 3, withAuth, func(t *testing.T, c *testCluster, members []*EtcdServer) {
 		_, followers := leaderOf(members)
 		makeAccounts(t, followers[0])
-		time.Sleep(time.Second) // let the tokens reach all members, because nameTokens does not wait for them
+		time.Sleep(time.Second) // let the tokens reach all members, because the fake provider does not wait
 		for i := range 20 {
 			key := fmt.Sprint("x", i)
 			permit(t, followers[0], as(t, "root"), key, "")

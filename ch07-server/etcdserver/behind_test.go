@@ -70,11 +70,13 @@ func inBrakedCluster(t *testing.T, fn func(t *testing.T, c *brakedCluster)) {
 	})
 }
 
+// Regression L7: installing a snapshot demotes the lessor, which then neither renews nor expires leases. A member
+// that is elected before it installs a snapshot must therefore promote its lessor after the installation.
 func TestRegression_L7_LeasesWorkAfterAnElectionDuringASnapshot(t *testing.T) {
 	inBrakedCluster(t, func(t *testing.T, c *brakedCluster) {
 		// The follower receives a snapshot, and becomes the leader before it has installed it.
 		release := c.holdApplyLoop(c.follower)
-		put(t, c.leader, "held", "v")
+		put(t, c.leader, "held", "v") // The follower's apply loop stops at this entry.
 		time.Sleep(time.Second)
 		c.cut(c.follower)
 		time.Sleep(20 * time.Second)
@@ -158,8 +160,9 @@ func TestAFollowerThatIsBehindForwardsLeaseRequests(t *testing.T) {
 	})
 }
 
-// While there is no cluster version and a member is unreachable, the leader proposes the lowest
-// possible version. A leader that has merely not applied the real version yet must not do that.
+// While there is no cluster version and a member is unreachable, the leader proposes the lowest possible version,
+// 3.0.0. Here the cluster has already agreed on 3.4.0, but the new leader has not applied that entry yet. It must
+// not lower the version when a follower stops.
 func TestALeaderThatIsBehindDoesNotLowerTheClusterVersion(t *testing.T) {
 	inCluster(t, 0, func(t *testing.T, c *testCluster, _ []*EtcdServer) {
 		released, release := context.WithCancel(t.Context())

@@ -23,7 +23,8 @@ func TestALeaseCheckpointOutlivesARestart(t *testing.T) {
 				s := started(t, cfg)
 				grant(t, s, 7, ttl)
 				for n := 1; n <= changes; n++ {
-					// The last checkpoint in these 90 seconds is made after 80.
+					// The last checkpoint in these 90 seconds is made after 80. The tolerance grows with n, because
+					// each restart extends the lease a little.
 					time.Sleep(90 * time.Second)
 					require.InDelta(t, ttl-n*80, s.machine.Lessor().Lookup(7).RemainingTTL, float64(3*n), "checkpoint")
 					s.Stop()

@@ -166,7 +166,7 @@ func TestAFollowerThatFellFarBehindGetsASnapshot(t *testing.T) {
 		c.cut(lagging)
 		time.Sleep(20 * time.Second) // all members notice the partition
 		behind := lagging.AppliedIndex()
-		putUntilLogIsCut(t, behind, leader, followers[1])
+		putUntilLogIsCut(t, behind, leader, followers[1]) // This writes at least the keys k0 to k39.
 		c.heal(lagging)
 		time.Sleep(10 * time.Second)
 		first, err := lagging.r.raftStorage.FirstIndex()
@@ -183,7 +183,7 @@ func TestAMemberJoinsAndLeaves(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c *testCluster, members []*EtcdServer) {
 		put(t, members[0], "before", "v")
 		time.Sleep(5 * time.Second)
-		cfg := c.memberConfig(3, 4)
+		cfg := c.memberConfig(3, 4) // the last of four members, counting from 0
 		cfg.NewCluster = false
 		now := time.Now()
 		all, err := members[1].AddMember(t.Context(), *membership.NewMember("", cfg.PeerURLs, "", &now))

@@ -145,6 +145,9 @@ func TestCompactionHashesMatchEtcd35(t *testing.T) {
 			require.NoError(t, err, command)
 		}
 		synctest.Wait()
+
+		// Revision is always the current revision, 15. CompactRevision is that of the preceding compaction, or -1
+		// if there was none.
 		for revision, hash := range map[int64]peerhttp.Hash{
 			5:  {Sum: 4235900631, Revision: 15, CompactRevision: -1},
 			12: {Sum: 538669055, Revision: 15, CompactRevision: 5},

@@ -9,8 +9,9 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 )
 
-// Nobody sends a forwarded write again, so its client waits for the whole timeout, although the cluster
-// has long had a new leader. Lesson 2 warns of this.
+// A follower never resends a write that it has forwarded. If the leader is dead, the client waits for the whole
+// request timeout (five seconds plus two election timeouts), although the cluster has long had a new leader. Lesson
+// 2 warns of this.
 func TestAWriteForwardedToADeadLeaderFailsOnlyAfterSevenSeconds(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c *testCluster, members []*EtcdServer) {
 		leader, followers := leaderOf(members)
@@ -25,7 +26,7 @@ func TestAWriteForwardedToADeadLeaderFailsOnlyAfterSevenSeconds(t *testing.T) {
 		}()
 
 		time.Sleep(6 * time.Second)
-		put(t, follower, "later", "v")
+		put(t, follower, "later", "v") // This succeeds while the first put is still waiting.
 		require.Empty(t, forwarded, "the later write has overtaken the forwarded one")
 
 		require.ErrorContains(t, <-forwarded, "request timed out")

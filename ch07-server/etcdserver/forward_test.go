@@ -14,12 +14,14 @@ import (
 	"insideetcd/ch07-server/etcdserver/servertest"
 )
 
+// A follower forwards 1,000 LeaseTimeToLive calls to the leader over at most 32 connections (maxPeerConns).
+// Renewals have their own connections, so they do not queue behind those calls.
 func TestAFloodOfForwardedCallsUsesFewConnectionsAndDelaysNoRenewal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const roundTrip = 20 * time.Millisecond
 		c := servertest.New()
 		c.Network().RoundTrip = roundTrip
-		defer time.Sleep(time.Minute) // See Close.
+		defer time.Sleep(time.Minute) // Let pending dials time out after Close.
 		defer c.Close()
 		follower := startFollower(t, c)
 		_, err := follower.LeaseGrant(t.Context(), &pb.LeaseGrantRequest{ID: 1, TTL: 100})
@@ -46,6 +48,8 @@ func TestAFloodOfForwardedCallsUsesFewConnectionsAndDelaysNoRenewal(t *testing.T
 	})
 }
 
+// The burst is 1,000 concurrent renewals through a follower, with a round trip of 1 ms. Only 64 fast renewals
+// (maxNewRenewals) may be in flight at a time, so they need far fewer than 1,000 connections.
 func TestABurstOfRenewalsSharesAFewConnections(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, conns := renewInABurst(t, time.Millisecond)
@@ -53,6 +57,8 @@ func TestABurstOfRenewalsSharesAFewConnections(t *testing.T) {
 	})
 }
 
+// The burst is 1,000 concurrent renewals through a follower. A renewal that has taken 25 ms (slowRenewal) no longer
+// counts toward the limit of 64 in flight.
 func TestSlowRenewalsDoNotWaitForEachOther(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		// If only 64 renewals were in flight at a time, the burst would take at least 16 round trips.

@@ -12,8 +12,8 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 )
 
-// Copying the keys of a lease takes at least 16 bytes for each key. A request that allocates less
-// than that has not gone through all of them.
+// Copying the keys of a lease takes at least 16 bytes for each key. A request that allocates less than half as much
+// cannot have copied them all.
 func TestRequestsDoNotScanAllKeysOfALease(t *testing.T) {
 	const leaseID, keys = 7, 20_000
 	s := started(t, withAuth(config(t.TempDir())))

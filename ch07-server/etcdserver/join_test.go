@@ -94,6 +94,9 @@ func TestNewMemberRejectsMalformedResponsesFromPeers(t *testing.T) {
 	for i := range many {
 		many[i] = &membership.Member{ID: ids.ID(i + 1)}
 	}
+
+	// The error lists the peer's members by calling describe. Two members are listed in full, but a long list is
+	// cut off after ten, and ends in "and N more".
 	err := ask(many[:2])
 	require.ErrorContains(t, err, "no member at")
 	require.NotContains(t, err.Error(), "more")
@@ -101,7 +104,8 @@ func TestNewMemberRejectsMalformedResponsesFromPeers(t *testing.T) {
 	require.ErrorContains(t, errors.New(describe(many)), "and 9990 more")
 }
 
-// The first peer may not have applied the entry that adds the new member yet, even though the others have.
+// Peer a has not applied the entry that adds the new member c yet; here it lists no members at all. Peer b lists
+// all three, so c must learn the cluster ID (7) and its own ID (3) from b.
 func TestNewMemberAsksTheNextPeerIfOneDoesNotKnowIt(t *testing.T) {
 	cfg := joinConfig()
 	own := "http://127.0.0.1:3"
@@ -121,7 +125,8 @@ func TestNewMemberAsksTheNextPeerIfOneDoesNotKnowIt(t *testing.T) {
 	require.EqualValues(t, 3, self.ID)
 }
 
-// The map gives a part of the expected error for each cluster version, or "" if the member may join.
+// This server supports cluster versions 3.0 to 3.4. The new member, whose ID is 2, asks member 1 for the cluster
+// version. The map gives a part of the expected error for each response, or "" if the member may join.
 func TestNewMemberRefusesAClusterThatItCannotServe(t *testing.T) {
 	for version, want := range map[string]string{
 		"3.4.0": "", "3.3.0": "", "3.0.0": "",

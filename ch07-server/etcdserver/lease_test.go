@@ -39,7 +39,7 @@ func TestRevokingALeaseDeletesItsKeys(t *testing.T) {
 	require.EqualValues(t, 1, g.Header.Revision)
 	putWithLease(t, s, "b", g.ID)
 	putWithLease(t, s, "a", g.ID)
-	put(t, s, "free", "v")
+	put(t, s, "free", "v") // The three puts create revisions 2 to 4.
 
 	ttl := timeToLive(t, s, g.ID)
 	require.EqualValues(t, 100, ttl.GrantedTTL)
@@ -81,6 +81,8 @@ func TestLeasesAndTheirKeysOutliveARestart(t *testing.T) {
 	require.Len(t, leases.Leases, 2)
 }
 
+// Lease 7 expires after a second, and its key is deleted. Renewing lease 8 returns its full TTL, and its key must
+// not be affected by the expiry of lease 7.
 func TestAnExpiredLeaseIsRevokedAndARenewedOneIsNot(t *testing.T) {
 	cfg := config(t.TempDir())
 	cfg.TickMs = 10 // so that the shortest TTL is a second

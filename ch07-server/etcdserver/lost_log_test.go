@@ -58,6 +58,8 @@ func TestPeersRevealWhetherAMemberHasRunBefore(t *testing.T) {
 			require.Equal(t, tc.want, pastOf(3, 2, tc.heard))
 		})
 	}
+
+	// Member 1's list reveals the sender's URL, which must be asked next, unless it has been tried already.
 	require.Equal(t, []string{at2}, unaskedURLs(2, map[string]*peerCluster{at1: knows()}),
 		"another member may know the URLs of the sender")
 	require.Empty(t, unaskedURLs(2, map[string]*peerCluster{at1: knows(), at2: nil}))
@@ -96,7 +98,9 @@ func TestAWipedMemberDoesNotVote(t *testing.T) {
 	}
 }
 
-// An operator can force a wiped member to rejoin, which is safe if the other members have all the entries.
+// An operator can force a wiped member to rejoin, which is safe if the other members have all the entries. The
+// current leader never resends entries that the member has acknowledged, so a new leader is needed. With NewCluster
+// set, the member causes an election by campaigning. Otherwise, the test moves the leadership.
 func TestAWipedMemberCanBeForcedToTakePart(t *testing.T) {
 	for _, isNew := range []bool{true, false} {
 		inCluster(t, 3, func(t *testing.T, c *testCluster, members []*EtcdServer) {
@@ -135,7 +139,7 @@ func TestAMemberThatLostEntriesStopsWithTheReason(t *testing.T) {
 		put(t, members[0], "first", "v")
 		time.Sleep(time.Second)
 		c.stop(cfg.Name)
-		cfg.DataDir = old.DataDir
+		cfg.DataDir = old.DataDir // This copy was made before the put, so it lacks that entry.
 		s := c.start(cfg)
 		time.Sleep(5 * time.Second)
 		require.ErrorContains(t, s.Err(), "has lost entries that it had acknowledged")
@@ -156,9 +160,9 @@ func TestPeersSeeAnnouncementsThatAreNotApplied(t *testing.T) {
 	require.Equal(t, m.Cluster().Members(), m.ForPeers().Members())
 }
 
-// A member proves that it has run before by announcing its client URLs in a log entry. If a snapshot replaces
-// that entry, the URLs are in neither the log nor the member list until the snapshot has been applied. Members
-// must wait until then, or the member would seem never to have run.
+// A member proves that it has run before by announcing its client URLs in a log entry. If a snapshot replaces that
+// entry, the URLs are in neither the log nor the member list until the snapshot has been applied. The call
+// ForPeers().Members() must block until then, or the member would seem never to have run.
 func TestPeersWaitUntilASnapshotIsApplied(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newManualServer(t, quietConfig(t))
@@ -176,8 +180,11 @@ func TestPeersWaitUntilASnapshotIsApplied(t *testing.T) {
 	})
 }
 
-// This test checks which entries --force-new-cluster keeps, and which conf changes it appends in order to
-// remove the other members. In the expected changes, + adds a voter, - removes a member, and ~ updates one.
+// This test checks which entries --force-new-cluster keeps, and which conf changes it appends in order to remove
+// the other members. In the expected changes, + adds a voter, - removes a member, and ~ updates one. The columns
+// after the name are the surviving member, its snapshot, its entries, its commit index, the number of entries to
+// keep, and the changes. A member that is not in the configuration (9) is added with a placeholder URL, and gets
+// its real URL at the end.
 func TestAForcedClusterHasOneMember(t *testing.T) {
 	change := func(index uint64, kind raftpb.ConfChangeType, id uint64) raftpb.Entry {
 		e := confChange(t, raftpb.ConfChange{Type: kind, NodeID: id})
@@ -240,8 +247,8 @@ func TestAForcedClusterKeepsAcknowledgedEntries(t *testing.T) {
 	})
 }
 
-// After a crash, the commit index in the log can be lower than the index of entries that are already in the
-// database.
+// After a crash, the database can hold entries beyond the commit index in the log. Here those are ten puts of k.
+// Starting with --force-new-cluster must keep them in the log, so that new entries get later indexes.
 func TestAForcedClusterKeepsTheEntriesInItsDatabase(t *testing.T) {
 	m := newManualServer(t, quietConfig(t))
 	m.commit(m.join(), m.publish())
@@ -267,9 +274,10 @@ func (c slowConn) Write(b []byte) (int, error) {
 	return c.Conn.Write(b)
 }
 
-// A new member announces itself while it is still learning who its peers are. At that point the transport
-// replaces its connections, and drops the messages that are queued for them. The member must not wait for a
-// request timeout before it tries again.
+// A new member becomes ready once it has announced its client URLs through the log. It proposes that entry while it
+// is still learning who its peers are. At that point the transport replaces its connections, and drops the messages
+// that are queued for them. The member must not wait for a request timeout before it proposes the entry again. The
+// test delays its writes (slowConn), so that messages stay queued.
 func TestANewMemberIsReadyWithoutATimeout(t *testing.T) {
 	for name, keptEntries := range map[string]uint64{"it receives the log": 1000, "it receives a snapshot": 5} {
 		keeping := func(cfg ServerConfig) ServerConfig {
@@ -297,8 +305,10 @@ func TestANewMemberIsReadyWithoutATimeout(t *testing.T) {
 	}
 }
 
-// A member that restarts far behind can send its announcement before it receives the snapshot. The
-// snapshot then includes the entry, so the member never applies it.
+// A member becomes ready when it applies the entry that announces its client URLs. If it restarts far behind, that
+// entry can come back inside a snapshot, and is then never applied. The member must propose it again without
+// waiting for a request timeout. To delay the snapshot, the test keeps the leader from dialing the member for a
+// second.
 func TestAnAnnouncementThatComesInsideASnapshotIsRepeated(t *testing.T) {
 	var unreachable atomic.Value // an address that cannot be dialed; its member still opens streams
 	refusing := func(cfg ServerConfig) ServerConfig {

@@ -65,9 +65,11 @@ func learner(id ids.ID) membership.Member {
 	return m
 }
 
+// The transport connects a member to its peers, so it must learn when a peer is added, updated or removed. The
+// third change updates this member's own URL, and must cause no call.
 func TestTheTransportFollowsTheMembers(t *testing.T) {
 	m, transport := newMemberAmong(t)
-	second := voter(2, "")
+	second := voter(2, "") // Its peer URL is http://m2:2380.
 	m.commit(confChange(t, membership.AddConfChange(&second)))
 	m.commit(confChange(t, m.Cluster().UpdateConfChange(2, []string{"http://elsewhere:1"})))
 	m.commit(confChange(t, m.Cluster().UpdateConfChange(m.ID(), []string{"http://here:1"})))
@@ -84,8 +86,9 @@ func (n slowAdvance) Advance() {
 	n.Node.Advance()
 }
 
-// Raft drops a conf change if it believes that the previous one has not been applied yet. Once a client has
-// been told that one change succeeded, its next change must not be dropped.
+// Raft drops a conf change if it believes that the previous one has not been applied yet. Once a client has been
+// told that one change succeeded, its next change must not be dropped. The test widens the dangerous gap by
+// delaying Advance, the call that tells Raft what has been applied.
 func TestAConfChangeCanImmediatelyFollowAnother(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, _ *testCluster, members []*EtcdServer) {
 		leader, followers := leaderOf(members)
@@ -113,9 +116,9 @@ func TestARemovedMemberStillAcknowledges(t *testing.T) {
 	})
 }
 
-// Regression M4: a change of members requires only that a majority is connected afterward, not that all members
-// are. The last three columns are the expected errors for adding a voter, adding a learner, and removing the
-// last voter in the list, which is disconnected unless all voters are connected.
+// Regression M4: a membership change requires only that a majority of the voters is connected afterward, not that
+// all are. A new voter does not count as connected, but a cluster of one may still grow. The last three columns
+// are the expected errors for adding a voter, adding a learner, and removing the voter with the highest ID.
 func TestRegression_M4_ALostMemberCanBeReplaced(t *testing.T) {
 	for _, c := range []struct {
 		voters, connected  int // both counts include this member
@@ -143,11 +146,11 @@ func TestRegression_M4_ALostMemberCanBeReplaced(t *testing.T) {
 			switch {
 			case i <= c.connected:
 				transport.active[o.ID] = time.Now().Add(-time.Minute)
-			case i%2 == 0: // the remaining members are disconnected, or have only just connected
+			case i%2 == 0: // A member that has only just connected counts as disconnected too.
 				transport.active[o.ID] = time.Now()
 			}
 		}
-		dead := ids.ID(c.voters) // this member is alive only if all of them are
+		dead := ids.ID(c.voters) // The last voter is disconnected, unless all voters are connected.
 		if c.voters == 1 {
 			dead = m.ID()
 		}
@@ -158,6 +161,8 @@ func TestRegression_M4_ALostMemberCanBeReplaced(t *testing.T) {
 		require.Equal(t, c.remove, m.mayRemoveMember(dead), "%s, and the last one is removed", name)
 		m.Cluster().AddMember(&newLearner)
 		require.NoError(t, m.mayRemoveMember(98), "%s: a learner can always be removed", name)
+
+		// Without the strict check, only the removal of the sole voter is refused.
 		m.Cfg.StrictReconfigCheck = false
 		require.NoError(t, m.mayAddMember(&added), "without StrictReconfigCheck")
 		if c.voters > 1 {
@@ -179,6 +184,8 @@ func (n *instantTransfer) TransferLeadership(_ context.Context, _, to uint64) {
 	n.member.r.lead.Store(to)
 }
 
+// Voter 3 has been connected for an hour, voter 2 for a second, and voter 4 is not connected. Member 5 has been
+// connected longest, but it is a learner, so it cannot lead even if MoveLeader names it.
 func TestTheLeadershipGoesToTheVoterConnectedLongest(t *testing.T) {
 	m, transport := newMemberAmong(t, voter(2, "new"), voter(3, "old"), voter(4, "away"), learner(5))
 	m.r.Node = &instantTransfer{m.r.Node, m.EtcdServer}
@@ -191,6 +198,8 @@ func TestTheLeadershipGoesToTheVoterConnectedLongest(t *testing.T) {
 	require.NoError(t, m.MoveLeader(t.Context(), m.ID()), "the member is already the leader")
 	m.duties.transferLeadership(t.Context())
 	require.EqualValues(t, 3, m.Leader(), "the voter that has been connected longest leads")
+
+	// This member no longer leads, so a second call does nothing.
 	m.duties.transferLeadership(t.Context())
 	require.EqualValues(t, 3, m.Leader(), "only the leader can resign")
 }
@@ -218,6 +227,8 @@ func TestTheClusterVersionNeverDecreases(t *testing.T) {
 	}
 }
 
+// This member has version 3.4, and its peers have 3.3.27 and 3.5.1. The common version is the lowest of these,
+// without its patch number. The peers' cluster ID (7) and cluster version (3.3.0) do not matter.
 func TestTheCommonVersionIsTheLowest(t *testing.T) {
 	at := func(id ids.ID, url string) membership.Member {
 		m := voter(id, "other")
@@ -328,7 +339,9 @@ func TestASnapshotCarriesLeasesAlarmsAndMembers(t *testing.T) {
 		require.Len(t, lagging.Alarms(), 1, "alarms come with a snapshot")
 		channel := lagging.transport.(*rafthttp.Transport).Channel(0x99, raftpb.MsgHeartbeat)
 		require.NotEqual(t, rafthttp.ChannelNone, channel, "members come with a snapshot")
-		// Either of these two members may be the leader by now.
+
+		// A snapshot still counts as being sent for keepLogAfterSnapshot after it has arrived. Either of these
+		// two members may have sent it, because the leader may have changed.
 		inTransit := func() int64 { return leader.snapshots.sending.Load() + followers[1].snapshots.sending.Load() }
 		require.Positive(t, inTransit(), "the log is kept until the member has caught up from it")
 		time.Sleep(keepLogAfterSnapshot)
@@ -339,7 +352,7 @@ func TestASnapshotCarriesLeasesAlarmsAndMembers(t *testing.T) {
 		alarm.Action = pb.AlarmRequest_DEACTIVATE
 		_, err = leader.Alarm(t.Context(), alarm)
 		require.NoError(t, err)
-		for range 12 {
+		for range 12 { // A snapshot is due after more than 10 entries.
 			put(t, lagging, "after", "v")
 		}
 		time.Sleep(time.Second)
@@ -367,8 +380,9 @@ func isRemovedInBuckets(s *EtcdServer, id string) (removed bool) {
 	return removed
 }
 
-// A member that does not lead, or cannot confirm that it does, revokes no
-// lease.
+// Regression L1: a member may revoke an expired lease only after a quorum has confirmed that it still leads.
+// Otherwise another leader might have renewed the lease. A follower gets no such confirmation, and neither does a
+// leader that is cut off, so that leader's log must gain no entry that revokes the lease.
 func TestRegression_L1_NothingIsRevokedWithoutAQuorum(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c *testCluster, members []*EtcdServer) {
 		leader, followers := leaderOf(members)

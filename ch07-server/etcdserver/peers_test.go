@@ -58,6 +58,8 @@ func TestAnAcknowledgmentIsRepeatedOnlyAfterAHeartbeat(t *testing.T) {
 	require.True(t, isSent(m), "after a heartbeat it must be repeated, because the first one may have been lost")
 	m.Term++
 	require.True(t, isSent(m), "the leader of another term does not know it")
+
+	// Raft responds to a stale leader's heartbeat with a MsgAppResp of index 0, to tell it the new term.
 	m.Index = 0
 	for range 2 {
 		require.True(t, isSent(m), "a response to a heartbeat from an old term must always be sent")
@@ -65,7 +67,8 @@ func TestAnAcknowledgmentIsRepeatedOnlyAfterAHeartbeat(t *testing.T) {
 }
 
 // A message that makes a promise may be sent only when that promise is durable. A leader's entries promise
-// nothing, so the leader sends them while it is still writing them, unless its term or vote has changed.
+// nothing, so the leader sends them while it is still writing them, unless its term or vote has changed. In the
+// table, an empty HardState means that the state has not changed.
 func TestPromisesAreDurableBeforeTheyAreSent(t *testing.T) {
 	for _, tc := range []struct {
 		name  string
@@ -91,6 +94,8 @@ func TestPromisesAreDurableBeforeTheyAreSent(t *testing.T) {
 			}, &recordingHandler{}))
 			sent := 0
 			m.r.sender.deliver = func(ms []raftpb.Message) { sent += len(ms) }
+
+			// Closing the log makes the next save fail, so only a message that does not wait for it is sent.
 			require.NoError(t, m.r.log.Close())
 			err := m.r.handle(raft.Ready{
 				HardState: tc.state,

@@ -85,12 +85,13 @@ func TestACanceledCallLeavesNothingBehind(t *testing.T) {
 	})
 }
 
-// If this member replaced the leader soon after a request began, the request was probably lost with
-// the old leader, and the error says so. The election timeout is 1 s, so requests may take 7 s.
+// If this member becomes the leader within two election timeouts (2 s) after a request began, the request was
+// probably lost with the old leader, and the error says so. A request times out after 7 s, unless the caller's
+// deadline is earlier.
 func TestTimeoutErrorsNameTheReason(t *testing.T) {
 	for _, tc := range []struct {
 		name     string
-		elected  time.Duration // when this member becomes the leader, after the call; 0 for never
+		elected  time.Duration // when this member becomes the leader; negative for before the call, 0 for never
 		deadline time.Duration // the caller's timeout; 0 for none
 		want     error
 	}{
@@ -184,8 +185,8 @@ func compacting(
 	return s, call, gone, committed
 }
 
-// A physical compaction returns only when the revisions have been removed from disk. Any other compaction
-// returns immediately.
+// A physical compaction returns only when the old revisions have been removed and the database has been committed.
+// The first case is physical, and closing gone signals the removal. The second is not, and returns immediately.
 func TestAPhysicalCompactionWaitsForTheDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, call, gone, committed := compacting(t, true, t.Context())
@@ -202,6 +203,8 @@ func TestAPhysicalCompactionWaitsForTheDisk(t *testing.T) {
 	})
 }
 
+// A physical compaction waits for the old revisions to be removed, which never happens here. The call must return
+// without committing the database when its caller cancels it, and also when the server stops.
 func TestAPhysicalCompactionCanBeCanceled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
@@ -227,7 +230,8 @@ func TestRequestIDsAreNotUsedAgainAfterARestart(t *testing.T) {
 	m := newManualServer(t, cfg)
 	m.commit(m.join())
 	var last uint64
-	// A generator has 256 IDs for each millisecond, and no member restarts in less time than that.
+	// The first ID comes from the clock, and grows by 256 per millisecond. A restart takes longer than a
+	// millisecond, so it skips past these ten IDs.
 	for range 10 {
 		last = m.callers.ids.Next()
 	}

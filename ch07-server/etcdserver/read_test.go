@@ -97,8 +97,9 @@ func reportLeader(s *EtcdServer, lead uint64) {
 	s.r.report(raft.Ready{SoftState: &raft.SoftState{Lead: lead}}, s)
 }
 
-// Regression R1: each ReadIndex request has its own ID. A response to an earlier round is not valid for the
-// current one, because other writes may have been acknowledged since then.
+// Regression R1: a round is the series of ReadIndex requests that is sent for one batch of reads, and each request
+// has its own ID. A response to an earlier round is not valid for the current one, because other writes may have
+// been acknowledged since then.
 func TestRegression_R1_OnlyAResponseToThisRoundCounts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, node := silent(t)
@@ -112,6 +113,7 @@ func TestRegression_R1_OnlyAResponseToThisRoundCounts(t *testing.T) {
 
 		read = startCall(readOf(s, t))
 		third := <-node.asked
+		// The first two IDs belong to the earlier round. The others were never sent.
 		staleIDs := [][]byte{
 			first, second, nil, []byte("another's"), make([]byte, 8), binary.BigEndian.AppendUint64(nil, 1),
 		}
@@ -138,8 +140,9 @@ func TestALateResponseToTheSameRoundCounts(t *testing.T) {
 	})
 }
 
-// Regression R2: a change of the leader during a ReadIndex request ends the
-// round, because the old leader may not answer any more.
+// Regression R2: if another member (7 here) becomes the leader while a read waits for its ReadIndex response, the
+// read fails, because the old leader may never respond. If the leader is merely lost, the read keeps waiting until
+// a new one is known.
 func TestRegression_R2_ALeaderChangeEndsTheRound(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, node := silent(t)
@@ -182,8 +185,8 @@ func TestAReadWaitsUntilItsIndexIsApplied(t *testing.T) {
 	})
 }
 
-// A read that begins during a round waits for the next one: a write may have
-// been acknowledged after the request of this round was answered.
+// A read must not share a ReadIndex request that was sent before the read began, because the response could miss a
+// write that was acknowledged in between. The two late reads therefore share the next request.
 func TestAReaderDoesNotJoinARoundThatHasBegun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, node := silent(t)
@@ -238,6 +241,9 @@ func TestTheNewestReadStateIsKept(t *testing.T) {
 	require.EqualValues(t, 8, (<-m.r.readStateC).Index, "the last read state in a Ready must be kept")
 }
 
+// A linearizable read waits until the leader has confirmed its read index, and a serializable read does not. A
+// transaction is serializable only if it has at least one range and all of its ranges are serializable. The
+// argument of Members says whether that read is linearizable.
 func TestWhichReadsWaitForTheLeader(t *testing.T) {
 	get := func(serializable bool) *pb.RequestOp {
 		return &pb.RequestOp{Request: &pb.RequestOp_RequestRange{

@@ -40,19 +40,21 @@ func TestWhichLearnersCanBePromoted(t *testing.T) {
 		require.Equal(t, c.want, m.mayPromoteMember(c.id), c.name)
 	}
 
+	// If the commit index is ahead of the leader's own disk, the learner needs 90% of the commit index.
 	node := m.r.Node.(*idleNode)
 	node.commit = 2000
 	node.progress = at(900)
 	require.Equal(t, membership.ErrLearnerNotReady, m.mayPromoteMember(6),
 		"the leader's disk lags behind what is committed")
 
+	// A follower cannot promote a learner.
 	m.r.lead.Store(2)
 	_, err := m.PromoteHere(t.Context(), 6)
 	require.Equal(t, ErrNotLeader, err)
 }
 
-// After the promotion, a majority of the voters must have started. Here only two of five would have: this
-// member and the learner.
+// With StrictReconfigCheck, a majority of the voters must have started once the learner is promoted. Voters 2, 3
+// and 4 have no name, which means that they never started. That leaves two of five: this member and the learner.
 func TestAPromotionChecksTheMajorityAfterIt(t *testing.T) {
 	m, _ := newMemberAmong(t, voter(2, ""), voter(3, ""), voter(4, ""), learner(6))
 	m.r.Node.(*idleNode).progress = map[uint64]tracker.Progress{uint64(m.ID()): {Match: 10}, 6: {Match: 10}}

@@ -75,6 +75,8 @@ func get(t testing.TB, s *EtcdServer, key string) string {
 	return string(resp.Kvs[0].Value())
 }
 
+// An empty store is at revision 1, so the three puts return revisions 2, 3 and 4. The member's name and client URL
+// are those in its configuration.
 func TestAMemberKeepsItsDataAndIdentityOverRestarts(t *testing.T) {
 	cfg := config(t.TempDir())
 	s := started(t, cfg)
@@ -197,6 +199,8 @@ func TestAStoppedServerReturnsErrStopped(t *testing.T) {
 	require.NoError(t, s.Err())
 }
 
+// The response to a compaction reports the current revision, which is 11 after ten puts. A revision that has
+// already been compacted, or that does not exist yet, is an error.
 func TestCompactReturnsTheRevisionAndWaitsIfPhysical(t *testing.T) {
 	s := started(t, config(t.TempDir()))
 	for range 10 {
@@ -280,7 +284,7 @@ func TestAStopDuringReplayLeavesNoSnapshotWithoutVoters(t *testing.T) {
 		put(t, s, fmt.Sprint("k", i), "v")
 	}
 	s.Stop()
-	trim(t, cfg.WALDir())
+	trim(t, cfg.WALDir()) // Remove the preallocated zeros, so that the log is quick to copy.
 	for i := range 40 {
 		again := config(t.TempDir())
 		again.SnapshotCount, again.UnsafeNoFsync = 3, true
@@ -319,8 +323,9 @@ func TestAProposalWithoutALeaderCanBeCanceled(t *testing.T) {
 	require.ErrorIs(t, ctx.Err(), context.DeadlineExceeded)
 }
 
-// Regression J5: a log that has lost its last synced entries looks intact. Only the database's consistent
-// index reveals that they are missing.
+// Regression J5: a log that has lost its last synced entries looks intact. Only the database's consistent index
+// reveals that they are missing. The member must refuse to start, and name both that index and the last one in the
+// log.
 func TestRegression_J5_LostTailIsNoticed(t *testing.T) {
 	cfg := config(t.TempDir())
 	s := started(t, cfg)
@@ -335,7 +340,7 @@ func TestRegression_J5_LostTailIsNoticed(t *testing.T) {
 			require.NoError(t, os.CopyFS(damaged.DataDir, os.DirFS(cfg.DataDir)))
 			file, offset := lastEntry(t, damaged.WALDir())
 			if how != "cut at a record" {
-				offset += 12
+				offset += 12 // Keep the first few bytes of the last entry's record.
 			}
 			require.NoError(t, os.Truncate(file, offset))
 
@@ -343,6 +348,8 @@ func TestRegression_J5_LostTailIsNoticed(t *testing.T) {
 			require.ErrorIs(t, err, wal.ErrLostEntries)
 			require.ErrorContains(t, err, fmt.Sprint(index))
 			require.ErrorContains(t, err, fmt.Sprint(index-1))
+
+			// A repair would have left a copy of the damaged file with the suffix .broken.
 			broken, err := filepath.Glob(filepath.Join(damaged.WALDir(), "*.broken"))
 			require.NoError(t, err)
 			require.Empty(t, broken, "the log was repaired before it was found to be incomplete")
@@ -449,6 +456,8 @@ func TestAFailedLogWriteStopsTheServer(t *testing.T) {
 	require.Equal(t, "acknowledged", get(t, s, "k"))
 }
 
+// The data directory cannot be created, because its parent is a regular file. The error must not suggest that the
+// directory is merely missing.
 func TestAnUnwritableDataDirectoryGivesOneClearError(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "file")
 	require.NoError(t, os.WriteFile(file, nil, fileutil.PrivateFileMode))

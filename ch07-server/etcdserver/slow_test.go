@@ -190,7 +190,7 @@ var events = []struct {
 func TestSlowDisksAndLinks(t *testing.T) {
 	type disks struct {
 		speed syncs
-		slow  int
+		slow  int // how many of the three members have a slow disk
 	}
 	rows := []disks{{}}
 	for _, mean := range []time.Duration{300 * ms, 1200 * ms, 2500 * ms} {
@@ -223,8 +223,8 @@ func TestSlowDisksAndLinks(t *testing.T) {
 	}
 }
 
-// A vote needs two syncs, first the candidate's and then the voter's. Together they take longer than any
-// election timeout.
+// A vote needs two syncs, first the candidate's and then the voter's. Together they take longer than any election
+// timeout. The test forces an election by cutting off the leader, members[0].
 func TestALeaderIsElectedAlthoughEverySyncIsSlow(t *testing.T) {
 	inSlowCluster(t, 0, func(c *slowCluster) {
 		members := c.running()
@@ -250,8 +250,9 @@ func TestALeadershipTransferCompletesAlthoughEverySyncIsSlow(t *testing.T) {
 	})
 }
 
-// The leader transfers its leadership while it is writing the entry for a put. The put must not have to
-// wait for a second sync, the one that saves the new term.
+// The leader's disk is so slow that the leader transfers its leadership while it is writing the entry for a put.
+// The put must not wait for a second sync, the one that saves the new term, because two syncs of 4 s would exceed
+// the request timeout of 7 s.
 func TestAPutSurvivesALeadershipTransferFromASlowLeader(t *testing.T) {
 	inSlowCluster(t, 0, func(c *slowCluster) {
 		leader := c.running()[0]
@@ -263,13 +264,15 @@ func TestAPutSurvivesALeadershipTransferFromASlowLeader(t *testing.T) {
 	})
 }
 
-// New members ask each other whether they have run before. With a new connection, that takes two round trips.
+// New members ask each other whether they have run before. On a new connection that takes two round trips, or 2.2
+// s here. The default limit for such a request is 2 s, so the limit has to grow with the election timeout.
 func TestMembersThatAreFarApartFormACluster(t *testing.T) {
 	inSlowCluster(t, 1100*ms, func(c *slowCluster) { c.requireWrites(c.startThree()) })
 }
 
-// A readiness probe may take as long as any other request, so it survives both a brief loss of contact with
-// the leader and a change of leader.
+// A readiness probe may take as long as any other request. The probed member loses contact with the leader, and
+// 1.6 s later either the connection is restored or a third member becomes the leader. In both cases the probe must
+// still be waiting, and then succeed.
 func TestAMemberIsReadyAlthoughTheLeaderPauses(t *testing.T) {
 	inSlowCluster(t, 600*ms, func(c *slowCluster) {
 		members := c.running()

@@ -37,7 +37,9 @@ func withDisks(t *testing.T, fn func(t *testing.T, members []*EtcdServer, stick 
 	})
 }
 
-// Saving a snapshot has to wait while a sync holds the log. That wait must not stop virtual time from advancing.
+// Saving a snapshot has to wait while a slow sync holds the log. If it waited on a sync.Mutex, synctest could not
+// advance its clock, and the test would hang. A snapshot is due about every 10 entries, and drops old entries from
+// memory, so a first index above 10 shows that snapshots were saved.
 func TestASnapshotWaitsForASlowSync(t *testing.T) {
 	withDisks(t, func(t *testing.T, members []*EtcdServer, stick func(*EtcdServer) *stuckDisk) {
 		leader, others := leaderOf(members)
@@ -57,12 +59,16 @@ func TestASnapshotWaitsForASlowSync(t *testing.T) {
 	})
 }
 
+// A leader whose disk is stuck transfers its leadership. Writes through a follower must stay fast before, during
+// and after the transfer.
 func TestALeaderWithAStuckDiskStepsDown(t *testing.T) {
 	withDisks(t, func(t *testing.T, members []*EtcdServer, stick func(*EtcdServer) *stuckDisk) {
 		old, others := leaderOf(members)
 		stick(old)
 		go putOf(old, t.Context())()
-		time.Sleep(old.Cfg.tick() / 2) // a proposal that arrives at the very moment of a transfer is dropped
+
+		// Write halfway between ticks, because Raft drops a proposal that arrives during the transfer.
+		time.Sleep(old.Cfg.tick() / 2)
 		for range 5 * old.Cfg.ElectionTicks {
 			began := time.Now()
 			put(t, others[0], "k", "v")
@@ -76,6 +82,8 @@ func TestALeaderWithAStuckDiskStepsDown(t *testing.T) {
 	})
 }
 
+// A follower whose disk is stuck for five election timeouts keeps following its leader, and starts no election. It
+// applies the writes that it has missed once its disk works again.
 func TestAFollowerWithAStuckDiskRespondsAndDoesNotCampaign(t *testing.T) {
 	withDisks(t, func(t *testing.T, members []*EtcdServer, stick func(*EtcdServer) *stuckDisk) {
 		leader, others := leaderOf(members)
@@ -153,7 +161,8 @@ func TestALeaderWithASlowDiskKnowsEveryLease(t *testing.T) {
 	})
 }
 
-// When another member leads, this one forwards lease requests to it, even while its disk is stuck.
+// A leader whose disk is stuck hands its leadership to another member. It must then forward lease requests to the
+// new leader, even though its own disk is still stuck.
 func TestAMemberWithAStuckDiskForwardsLeaseRequests(t *testing.T) {
 	withDisks(t, func(t *testing.T, members []*EtcdServer, stick func(*EtcdServer) *stuckDisk) {
 		old, others := leaderOf(members)

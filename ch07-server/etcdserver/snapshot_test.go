@@ -107,7 +107,7 @@ func TestTheFirstSnapshotComesEarly(t *testing.T) {
 	require.EqualValues(t, 1, firstKept())
 	m.commit(puts(t, 1)...)
 	require.Equal(t, []string{snap.FileName(manualTerm, 6)}, snapshotFiles(t, cfg))
-	require.EqualValues(t, 2, firstKept())
+	require.EqualValues(t, 2, firstKept()) // The last five entries, 2 to 6, stay in memory.
 	m.commit(puts(t, 20)...)
 	require.Len(t, snapshotFiles(t, cfg), 1, "the next one comes after SnapshotCount entries")
 	m.commit(puts(t, 1)...)
@@ -197,7 +197,7 @@ func TestTheRaftLogIsNotCutAheadOfRaft(t *testing.T) {
 	cfg := quietConfig(t)
 	cfg.SnapshotCount = 3
 	m := newManualServer(t, cfg)
-	m.r.Node = laggingNode{m.r.Node}
+	m.r.Node = laggingNode{m.r.Node} // This node reports that nothing has been applied.
 	m.commit(append([]raftpb.Entry{m.join()}, puts(t, 3)...)...)
 	require.Len(t, snapshotFiles(t, cfg), 1)
 	first, err := m.r.raftStorage.FirstIndex()
@@ -211,6 +211,8 @@ func TestOldFilesArePurgedAfterASnapshot(t *testing.T) {
 	cfg := quietConfig(t)
 	cfg.SnapshotCount, cfg.MaxWALFiles, cfg.MaxSnapFiles = 3, 1, 1
 	m := newManualServer(t, cfg)
+
+	// This entry fills a whole segment. It is a read, so it does not enlarge the database.
 	fullSegment := entryV3(t, &pb.InternalRaftRequest{
 		Range: &pb.RangeRequest{Key: make([]byte, wal.DefaultSegmentBytes)},
 	})
@@ -225,6 +227,7 @@ func TestOldFilesArePurgedAfterASnapshot(t *testing.T) {
 	require.NoError(t, m.Err())
 	require.EqualValues(t, 4, newest(t, cfg).Metadata.Index)
 
+	// Add two older snapshots, and two databases (.snap.db) like those that come with a snapshot from a leader.
 	oldFiles := []string{
 		snap.FileName(1, 1), snap.FileName(1, 2), "0000000000000001.snap.db", "0000000000000002.snap.db",
 	}
@@ -262,7 +265,8 @@ func TestAMemberPurgesOldFilesAtStartup(t *testing.T) {
 	require.Equal(t, []string{snap.FileName(newest.Term, newest.Index)}, snapshotFiles(t, cfg))
 }
 
-// A put that fills a segment of the log does not wait until the next one is allocated.
+// A member allocates the next segment of its log in advance, as a .tmp file, so that the put that fills the
+// current segment does not have to wait for the allocation.
 func TestAMemberPreparesTheNextSegment(t *testing.T) {
 	cfg := quietConfig(t)
 	synctest.Test(t, func(t *testing.T) {

@@ -54,8 +54,9 @@ func TestASnapshotOfAJointConfigurationIsRefused(t *testing.T) {
 	require.ErrorContains(t, err, cfg.DataDir)
 }
 
-// Entries that cannot be executed are found before any entry is applied: a
-// server that stopped half way would be worse than one that does not start.
+// This server cannot execute a joint configuration or a downgrade request, which only later versions of etcd
+// propose. It must find such an entry before it applies anything, because stopping halfway would be worse than not
+// starting.
 func TestALogThatCannotBeExecutedIsRefused(t *testing.T) {
 	for name, tc := range map[string]struct {
 		entry raftpb.Entry
@@ -83,6 +84,8 @@ func TestALogThatCannotBeExecutedIsRefused(t *testing.T) {
 			}
 		})
 	}
+
+	// An entry that the consistent index already covers is not executed again, so the member can start.
 	t.Run("a downgrade, but the database holds the entry already", func(t *testing.T) {
 		cfg := quietConfig(t)
 		m := newManualServer(t, cfg)
@@ -95,6 +98,8 @@ func TestALogThatCannotBeExecutedIsRefused(t *testing.T) {
 	})
 }
 
+// A file whose name begins with "db.tmp." or "tmp" was still being written when the member crashed. The next start
+// removes those files, and no others.
 func TestFilesHalfWrittenAtACrashAreRemoved(t *testing.T) {
 	cfg := quietConfig(t)
 	newManualServer(t, cfg).Stop()

@@ -12,9 +12,11 @@ import (
 	"insideetcd/ch07-server/apply"
 )
 
-// The store can change between the time when a transaction is checked and the time when it is applied. A
-// compaction can happen, or the comparison can choose the other branch. Even then, the entry must not be
-// one that etcd 3.4 members would execute only in part.
+// Regression S10: if a transaction reads a compacted revision, it fails on the etcd 3.4 member that serves the
+// client, but the other members skip the read and execute the writes. This server therefore reads old revisions
+// before it proposes a transaction, and leaves those reads out of the entry. If the other branch also reads old
+// revisions, it is proposed empty, and the request starts over if that branch is taken. The test changes the store
+// between the proposal and its application.
 func TestRegression_S10_ChangesBeforeApplyDoNoHarm(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newManualServer(t, quietConfig(t))

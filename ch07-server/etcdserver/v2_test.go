@@ -112,8 +112,9 @@ func TestSyncIsProposedOnlyWhileV2KeysWillExpire(t *testing.T) {
 	})
 }
 
-// The leader writes the time into the log. A member that is cut off expires no keys by itself, and
-// agrees with the others as soon as it is connected again.
+// A v2 key expires only when the leader commits a SYNC entry, which carries the current time. A leader that is cut
+// off cannot commit one, so it keeps the key, while the other members expire it under their new leader. All
+// members agree again once the old leader is reconnected.
 func TestV2KeysExpireUnderTheNextLeader(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c *testCluster, members []*EtcdServer) {
 		leader, followers := leaderOf(members)
@@ -139,11 +140,13 @@ func TestV2KeysExpireAfterASnapshotFromTheLeader(t *testing.T) {
 		c.cut(lagging)
 		time.Sleep(20 * time.Second)
 		behind := lagging.AppliedIndex()
+
+		// Watch for the next change of /stays. In the tree, the keys of clients are below /1.
 		w, err := lagging.WatchV2("/1/stays", false, false, 0)
 		require.NoError(t, err)
 		proposed(t, leader, putV2("/ends", "v", 2*time.Minute))
 		proposed(t, leader, putV2("/stays", "v", 0))
-		time.Sleep(30 * time.Second) // sixty SYNC entries
+		time.Sleep(30 * time.Second) // The leader logs the time twice a second, which adds 60 entries.
 		c.heal(lagging)
 		time.Sleep(20 * time.Second)
 		first, err := lagging.r.raftStorage.FirstIndex()
@@ -162,8 +165,9 @@ func TestV2KeysExpireAfterASnapshotFromTheLeader(t *testing.T) {
 	})
 }
 
-// Keys expire only through entries in the log. A member that replays its log a year later must therefore
-// end up with the same tree, indexes and history, whether or not it starts from a snapshot.
+// Keys expire only through SYNC entries, which carry the time, and never by the member's own clock. A member that
+// replays its log long afterward must therefore end up with the same tree, indexes and history, whether or not it
+// starts from a snapshot.
 func TestAReplayExpiresTheSameV2Keys(t *testing.T) {
 	for _, snapshotCount := range []uint64{1000, 10} {
 		t.Run(fmt.Sprint("a snapshot every ", snapshotCount), func(t *testing.T) {
@@ -222,8 +226,8 @@ func TestV2KeysExpireAfterARestart(t *testing.T) {
 	})
 }
 
-// Names and values that could not be restored from a snapshot are not proposed. If another member proposes
-// such an entry, however, it is applied, so that all members agree.
+// A snapshot cannot restore a key or value that is not UTF-8, or a key that is nested too deeply, so such requests
+// are not proposed. If another member proposes one, however, it is applied, so that all members agree.
 func TestV2RequestsThatASnapshotWouldLoseAreNotProposed(t *testing.T) {
 	s := started(t, config(t.TempDir()))
 	for _, r := range []pb.Request{
@@ -275,6 +279,8 @@ func TestARejectedV2EntryReturnsItsError(t *testing.T) {
 	c := m.callers.register(7)
 	m.commit(entryV2(t, pb.Request{ID: 7, Method: "DELETE", Path: "/1/none"}))
 	require.True(t, v2store.IsKeyNotFound((<-c).Err))
+
+	// This path is taken for a member's attributes, but the value is not JSON. The next put must still work.
 	m.commit(entryV2(t, pb.Request{Method: "PUT", Path: "/1/0/members/1/attributes", Val: "a panic in etcd 3.4"}))
 	m.commit(entryV2(t, putV2("/k", "v", 0)))
 	require.Equal(t, "/k=v", keysV2(t, m.EtcdServer))

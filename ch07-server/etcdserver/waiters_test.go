@@ -13,6 +13,8 @@ import (
 	"insideetcd/ch07-server/apply"
 )
 
+// A result goes only to the caller that registered its request ID. It is dropped if nobody registered that ID (2),
+// or if the caller has given up (4). Afterward, no ID may remain registered, because that would leak memory.
 func TestAWaiterGetsTheResultOfItsOwnRequest(t *testing.T) {
 	w := newWaiters()
 	a, b := w.register(1), w.register(3)

@@ -118,8 +118,8 @@ func TestChangesProduceTheSameTreeAsEtcd(t *testing.T) {
 	requireSameJSONBytes(t, want, c.saved())
 }
 
-// TestAPromotionProducesTheSameTreeAsEtcd repeats another recording, in which a learner joins, starts and
-// is promoted.
+// In etcd, a learner joined, started and was promoted, and the resulting v2 tree was saved as promotion.json. The
+// same steps, with the same ports and time, must produce the same bytes here.
 func TestAPromotionProducesTheSameTreeAsEtcd(t *testing.T) {
 	want, err := os.ReadFile("testdata/promotion.json")
 	require.NoError(t, err)
@@ -133,7 +133,9 @@ func TestAPromotionProducesTheSameTreeAsEtcd(t *testing.T) {
 	requireSameJSONBytes(t, want, c.saved())
 }
 
-// TestAClusterIsRecoveredFromTheV2Tree recovers a cluster from a recorded snapshot, and then queries it.
+// The file promotion.json is a v2 tree that etcd saved. It describes a cluster of version 3.4 with two voters, of
+// which the second is m2, a promoted learner. The recovered cluster must report those members, and accept further
+// changes.
 func TestAClusterIsRecoveredFromTheV2Tree(t *testing.T) {
 	saved, err := os.ReadFile("testdata/promotion.json")
 	require.NoError(t, err)
@@ -174,7 +176,7 @@ func idsOf(members []*Member) []ids.ID {
 // Modifying a returned member must not change the cluster.
 func TestMembersAreCopies(t *testing.T) {
 	c := newTestCluster(t)
-	first := c.bootstrap("1", "2")
+	first := c.bootstrap("1", "2") // Member m1 has peer port 1 and client port 2.
 	for _, m := range []*Member{c.Member(first.ID), c.Members()[0], c.VotingMembers()[0], c.MemberByName("m1")} {
 		m.Name, m.PeerURLs[0], m.ClientURLs[0] = "other", "other", "other"
 	}

@@ -13,8 +13,8 @@ func member(id ids.ID, learner bool, peerURLs ...string) *Member {
 	return &Member{ID: id, RaftAttributes: RaftAttributes{PeerURLs: peerURLs, IsLearner: learner}}
 }
 
-// TestValidate validates every kind of change in a cluster of voters 1 and 2 and learner 3, from
-// which 9 was removed.
+// TestValidate validates every kind of change in a cluster of voters 1 and 2 and learner 3, from which 9 was
+// removed. The arguments of member are the ID, whether the member is a learner, and its peer URLs.
 func TestValidate(t *testing.T) {
 	members := map[ids.ID]*Member{1: member(1, false, "a"), 2: member(2, false, "b", "c"), 3: member(3, true, "d")}
 	without3 := map[ids.ID]*Member{1: members[1], 2: members[2]}
@@ -67,6 +67,7 @@ func TestMalformedChangesAreRefused(t *testing.T) {
 		{"no context", raftpb.ConfChange{ID: 5, NodeID: 1}, "context of configuration change 5"},
 		{"context is not JSON",
 			raftpb.ConfChange{ID: 5, NodeID: 1, Context: []byte("{")}, "context of configuration change 5"},
+		// The ID is decimal in JSON (32), but hexadecimal in the error (20).
 		{"two members", raftpb.ConfChange{ID: 5, NodeID: 0x1f, Context: []byte(`{"id":32}`)},
 			"is for member 1f, but its context is for member 20"},
 		{"unknown type", raftpb.ConfChange{ID: 5, Type: 7, NodeID: 1, Context: []byte(`{"id":1}`)}, "unknown type 7"},

@@ -8,7 +8,8 @@ import (
 	"insideetcd/ch01-intro/ids"
 )
 
-// TestAMajorityHasToHaveStarted checks which changes are allowed. In the voters column, s is a voter that
+// A change is allowed only if a majority of the resulting voters has started. A new voter has not started, but a
+// single started voter may still add one, or its cluster could never grow. In the voters column, s is a voter that
 // has started and n is one that has not. Each cluster also has a learner that has started.
 func TestAMajorityHasToHaveStarted(t *testing.T) {
 	rows := []struct {
@@ -16,6 +17,7 @@ func TestAMajorityHasToHaveStarted(t *testing.T) {
 		add, promote, removeS, removeN bool
 	}{
 		// The columns say whether one may add a voter, promote the learner, remove an s, and remove an n.
+		// A removal column is ignored if the row has no such voter.
 		{"s", true, true, false, false}, // the last voter cannot be removed, and there is no n
 		{"n", false, false, false, false},
 		{"ss", true, true, true, false},

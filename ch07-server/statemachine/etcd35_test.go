@@ -35,7 +35,8 @@ func (m *member) applyData(data []byte, err error) error {
 func (m *member) applyRequest(r *pb.InternalRaftRequest) error { return m.applyData(r.MarshalVT()) }
 
 // An etcd 3.5 member puts the hash of a password in the entry, instead of the password. After such an entry has
-// been applied, that password must be accepted, and no other.
+// been applied, that password must be accepted, and no other. The two recorded entries add root with the password
+// "first", and then change it to "second".
 func TestPasswordsThatWereSetThroughEtcd35(t *testing.T) {
 	m := newMember(t)
 	byRoot := func() *pb.RequestHeader {

@@ -102,8 +102,9 @@ func (w *witness) Apply(index uint64, r *pb.InternalRaftRequest) apply.Result {
 	return res
 }
 
-// While a random log is applied, the witness checks that every request that changes a store also advances the
-// consistent index. The final assertion only makes sure that there were enough such requests.
+// Every request that changes a store must also advance the consistent index. The witness wraps the applier, and
+// checks this after each request of a random log. The final assertion only makes sure that there were enough such
+// requests.
 func TestAChangeCarriesItsConsistentIndex(t *testing.T) {
 	m := newMember(t)
 	w := &witness{ApplierV3: m.applyV3, m: m}
@@ -135,7 +136,7 @@ func TestASnapshotHoldsTheTreeOfItsOwnIndex(t *testing.T) {
 // before then is a bug.
 func TestSnapshotPanicsUntilTheVotersAreKnown(t *testing.T) {
 	m := newMember(t)
-	_, err := m.Apply(&historyOf(t, 1, 10)[0])
+	_, err := m.Apply(&historyOf(t, 1, 10)[0]) // The first entry of the log is a conf change.
 	require.NoError(t, err)
 	require.PanicsWithValue(t, "statemachine: invariant 4: snapshot 1 before its ConfState is known",
 		func() { m.Snapshot() })

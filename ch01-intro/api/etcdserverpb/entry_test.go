@@ -41,8 +41,9 @@ func writeRequest3_4(id uint64, method, path, val string, dir bool, prevExist, r
 	return b
 }
 
-// A bare Request is a v2 request that is stored in a log entry by itself, without an InternalRaftRequest
-// around it. Each one must be decoded as a v2 request, and must encode to the same bytes again.
+// A bare Request is a v2 request that is stored in a log entry by itself, without an InternalRaftRequest around
+// it. Each one must be decoded as a v2 request, and must encode to the same bytes again. The arguments of
+// writeRequest3_4 are the ID, method, path and value, and the flags dir, prevExist and refresh.
 func TestBareRequestIsNotDecodedAsInternalRaftRequest(t *testing.T) {
 	yes := true
 	const attributes = `{"name":"m1","clientURLs":["http://127.0.0.1:2379"]}`
@@ -98,6 +99,8 @@ func TestInternalRaftRequestIsDecodedAsItself(t *testing.T) {
 	require.True(t, want.EqualVT(raftReq))
 }
 
+// An InternalRaftRequest can carry an encoded v2 request in its field V2. DecodeRaftEntry must then return both.
+// Here the inner request has the ID 7, and puts the value v at /1/k.
 func TestEmbeddedV2RequestIsDecodedToo(t *testing.T) {
 	inner := writeRequest3_4(7, "PUT", "/1/k", "v", false, nil, nil)
 	data, err := (&InternalRaftRequest{ID: 7, V2: inner}).MarshalVTStrict()
@@ -121,6 +124,8 @@ func TestEmbeddedV2RequestIsDecodedStrictly(t *testing.T) {
 	require.Equal(t, "PUT", v2.Method)
 }
 
+// None of the inputs is a valid encoding of either kind of request. For example, the third announces 5 bytes and
+// has only one. The error must say why each of the two attempts to decode failed.
 func TestUnknownEntryDataIsRefusedWithBothReasons(t *testing.T) {
 	for _, data := range [][]byte{[]byte("garbage"), {0xff}, {0x0a, 0x05, 'x'}, {0x2d, 1, 2, 3, 4}} {
 		_, _, err := DecodeRaftEntry(data)

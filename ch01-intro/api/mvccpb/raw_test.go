@@ -18,6 +18,8 @@ var example = RawKeyValue{
 	0x30, 7,
 }
 
+// The variable example holds the encoded bytes that RawKeyValue's doc comment shows. They must be the encoding
+// of kv, and both the accessors and Decode must read kv's fields back from them.
 func TestDocCommentExample(t *testing.T) {
 	kv := &KeyValue{Key: []byte("k"), CreateRevision: 2, ModRevision: 2, Version: 1, Value: []byte("v"), Lease: 7}
 	b, err := kv.MarshalVTStrict()
@@ -36,7 +38,7 @@ func TestDocCommentExample(t *testing.T) {
 }
 
 func TestTombstoneHasNothingButTheKey(t *testing.T) {
-	r := RawKeyValue{0x0a, 1, 'k'}
+	r := RawKeyValue{0x0a, 1, 'k'} // The tag of the key, its length, and the key itself.
 	require.Equal(t, "k", string(r.Key()))
 	require.Empty(t, r.Value())
 	require.Zero(t, r.CreateRevision())
@@ -45,6 +47,8 @@ func TestTombstoneHasNothingButTheKey(t *testing.T) {
 	require.Zero(t, r.Lease())
 }
 
+// WithoutValue removes the value (0x2a, 1, 'v' in example) and keeps the key, both revisions, the version and
+// the lease. If there is no value, it changes nothing.
 func TestWithoutValueIsWhatEtcdWouldEncode(t *testing.T) {
 	require.Equal(t, RawKeyValue{0x0a, 1, 'k', 0x10, 2, 0x18, 2, 0x20, 1, 0x30, 7}, example.WithoutValue())
 	none := RawKeyValue{0x0a, 1, 'k', 0x10, 2}
@@ -70,8 +74,9 @@ func TestAppendingToTheKeyDoesNotOverwriteTheNextField(t *testing.T) {
 	require.Equal(t, example, r)
 }
 
-// In each case, key is what Key must return, which is empty if the damage is in the key itself. WithoutValue
-// must leave the bytes as they are, and Decode must refuse all of them except the empty input.
+// The tag 0x0a begins the key, and 0x10 begins the create revision, which no case holds in full. In each case,
+// key is what Key must return, which is empty if the damage is in the key itself. WithoutValue must leave the
+// bytes as they are, and Decode must refuse every input except the empty one.
 func TestAccessorsReturnTheFieldsBeforeDamagedBytes(t *testing.T) {
 	for _, c := range []struct {
 		name string
@@ -100,6 +105,8 @@ func TestAccessorsReturnTheFieldsBeforeDamagedBytes(t *testing.T) {
 	}
 }
 
+// The test appends a field that announces 9 bytes but has only one. WithoutValue must not hide that damage, so
+// Decode must still fail.
 func TestWithoutValueKeepsDamagedBytes(t *testing.T) {
 	r := append(bytes.Clone(example), 0x0a, 9, 'x')
 	_, err := RawKeyValue(r).WithoutValue().Decode()
@@ -176,8 +183,8 @@ func isIntact(r RawKeyValue) bool {
 	return ok
 }
 
-// TestIntactBytesCanBeDecoded truncates an encoding and changes a few of its bytes, as a damaged disk
-// might. If Header still reports the bytes as intact, Decode must accept them.
+// The test truncates an encoding and changes a few of its bytes, as a damaged disk might. If isIntact, which
+// asks RawKeyValue.Header, still accepts the bytes, then Decode must accept them too.
 func TestIntactBytesCanBeDecoded(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		raw, err := (&KeyValue{
@@ -200,6 +207,7 @@ func TestIntactBytesCanBeDecoded(t *testing.T) {
 			require.False(t, isIntact(raw), "%x: %v", raw, err)
 		}
 	})
+	// The tag 0x48 marks a number in the unknown field 9, and 0x08 marks a number in field 1, the key.
 	require.True(t, isIntact(RawKeyValue{0x48, 1}), "a field that a later version may add")
 	require.False(t, isIntact(RawKeyValue{0x08, 1}), "a key that is a number")
 }

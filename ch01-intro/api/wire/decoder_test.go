@@ -37,6 +37,8 @@ func (p *parcel) decode(d wire.Decoder) error {
 	return d.Err()
 }
 
+// The first three bytes are field 1, with 150 as the varint 0x96 0x01. The other four are field 2, with the two
+// bytes "hi".
 func TestDecoderReadsTheExampleOfThePackageComment(t *testing.T) {
 	var p parcel
 	require.NoError(t, p.decode(wire.NewDecoder("parcel", []byte{0x08, 0x96, 0x01, 0x12, 0x02, 'h', 'i'})))
@@ -64,8 +66,9 @@ func TestDecoderAcceptsPackedAndUnpackedRepeatedFields(t *testing.T) {
 	require.Equal(t, []uint64{1, 2, 3, 4}, p.numbers)
 }
 
-// An error names the message, the field and the offset within the outermost input. In each case, the error
-// must begin with the text in where, and end with the text in what.
+// An error names the message, the field and the offset within the outermost input. In each case, the error must
+// begin with the text in where, and end with the text in what. The tags 0x08, 0x12, 0x1a and 0x22 begin the
+// fields 1 to 4 of a parcel: a number, bytes, a nested parcel and a list of numbers.
 func TestDecoderErrors(t *testing.T) {
 	for _, c := range []struct {
 		name, where, what string

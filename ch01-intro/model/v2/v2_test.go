@@ -29,12 +29,18 @@ func TestARefusalChangesNothing(t *testing.T) {
 	require.NoError(t, err)
 	before := tree.Hash()
 	for _, refused := range []func() (*v2.Event, error){
+		// The key exists.
 		func() (*v2.Event, error) { return tree.Create("/dir/a", file("2")) },
+		// The path leads to /dir, which is a directory.
 		func() (*v2.Event, error) { return tree.Set("/new/x/../../dir", file("2")) },
+		// /dir/a is a file, so nothing can be put below it.
 		func() (*v2.Event, error) { return tree.Set("/dir/a/b/c", file("2")) },
 		func() (*v2.Event, error) { return tree.Create("/dir/a/b/c", file("2")) },
+		// A directory cannot have a value.
 		func() (*v2.Event, error) { return tree.Update("/dir", file("2")) },
+		// The key was not modified at index 9.
 		func() (*v2.Event, error) { return tree.CompareAndDelete("/dir/a", "", 9) },
+		// The directory is not empty, and the delete is not recursive.
 		func() (*v2.Event, error) { return tree.Delete("/dir", true, false) },
 		func() (*v2.Event, error) { return tree.Get("/none", false) },
 	} {

@@ -65,8 +65,9 @@ func TestAStoryIsPrintedInOneLanguage(t *testing.T) {
 	}
 }
 
-// Each key of the map is a line, and its value holds the lines that Fold must break it into. The character 字
-// takes three bytes, so half[3:] is one character shorter than half.
+// Each key of the map is a line, and its value holds the lines that Fold must break it into, for a pageWidth of
+// 97 columns. A Chinese character takes two columns and three bytes, so half[3:] is one character shorter than
+// half.
 func TestALongLineIsFolded(t *testing.T) {
 	word, half := strings.Repeat("x", 60), strings.Repeat("字", 48) // 60 and 96 columns
 	for line, want := range map[string][]string{
@@ -89,8 +90,8 @@ func TestALongLineIsFolded(t *testing.T) {
 func TestSimplify(t *testing.T) {
 	for traditional, want := range map[string]string{
 		"「日誌複製」的訊息":                       "“日志复制”的消息",
-		"程式碼與程式":                          "代码与程序", // the longest word
-		"執行程式":                            "执行程序",  // and from the left: there is no 行程 in it
+		"程式碼與程式":                          "代码与程序", // The longest word wins.
+		"執行程式":                            "执行程序",  // Matching starts at the left, so 行程 is not seen.
 		"見book/zh-TW/2.2.md，用-lang zh-TW": "见book/zh-CN/2.2.md，用-lang zh-CN",
 		"a \xff byte?":                    "a \xff byte?",
 	} {

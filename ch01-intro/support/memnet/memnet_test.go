@@ -42,7 +42,7 @@ func TestAConnectionPassesGosConformanceTest(t *testing.T) {
 
 func TestBytesArriveInOrderThroughASmallBuffer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		_, b, a := connected(t, 7)
+		_, b, a := connected(t, 7) // The buffer holds 7 bytes.
 		sent := make([]byte, 10_000)
 		_, _ = rand.Read(sent)
 		go func() {
@@ -59,7 +59,7 @@ func TestBytesArriveInOrderThroughASmallBuffer(t *testing.T) {
 
 func TestAWriterWaitsForItsReader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		_, b, _ := connected(t, 100)
+		_, b, _ := connected(t, 100) // The buffer holds 100 bytes.
 		require.NoError(t, b.SetWriteDeadline(time.Now().Add(5*time.Second)))
 		start := time.Now()
 		n, err := b.Write(make([]byte, 101))

@@ -43,6 +43,7 @@ func TestTheCommandLine(t *testing.T) {
 		{"-h", 0, listed, ""},
 		{"-lang zh-TW vote", 0, "投票", ""},
 		{"vote -lang zh-TW", 0, "投票", ""},
+		// Numbers select paragraphs. The scene "steps" has one for each step, and one for its closing text.
 		{"steps 3 1 -lang en", 0, "\n3. a vote\n   three\n\n1. a vote\n   one\n", ""},
 		{"steps 5", 1, "", "there is no paragraph 5: the scene has 4"},
 		{"broken", 1, "", "error: does not hold: one leader"},

@@ -66,6 +66,8 @@ ch00-sleep/README.zh-TW.md`)
 	require.Contains(t, out.String(), "go run ./ch01-intro       下一章")
 }
 
+// With asChapter set, the test binary acts as the program that plays the scenes (see TestMain). The scene
+// "broken" fails its check "one leader", so the tour must not continue with "night".
 func TestATourStopsAtASceneThatFails(t *testing.T) {
 	t.Setenv(asChapter, "1")
 	tour := Tour{Parts: []Part{{Scene: "broken"}, {Scene: "night"}}}

@@ -27,5 +27,5 @@ func TestAwaitGivesUpWithTheLastError(t *testing.T) {
 	p := Launch(t, &Process{Binary: "sleep", Args: []string{"60"}, ReadyWithin: 30 * time.Millisecond})
 	refused := errors.New("connection refused")
 	require.ErrorIs(t, p.Await(func(context.Context) error { return refused }), refused)
-	require.Empty(t, p.ExitStatus())
+	require.Empty(t, p.ExitStatus()) // The process is still running.
 }

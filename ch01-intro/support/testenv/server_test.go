@@ -13,7 +13,8 @@ import (
 
 // A server keeps its data and its addresses across restarts, whether it was stopped or killed.
 func TestAReferenceIsStoppedKilledAndStartedAgain(t *testing.T) {
-	t.Setenv("ETCD_DATA_DIR", "of another server") // it would refuse to start with both
+	// The server must not inherit this variable, because etcd refuses to start if --data-dir is given as well.
+	t.Setenv("ETCD_DATA_DIR", "of another server")
 	etcd := StartReference(t, t.TempDir(), "--enable-v2")
 	key := "http://" + etcd.ClientAddr + "/v2/keys/a"
 	resp, err := http.PostForm(key, url.Values{"value": {"kept"}})
@@ -68,8 +69,8 @@ func (s *skipping) Fatalf(format string, args ...any) {
 	s.ended += "fail: " + fmt.Sprintf(format, args...)
 }
 
-// A missing program normally skips the test. If all tests are required to run, it fails the test
-// instead.
+// If etcd is not installed, Reference normally skips the test. If the environment variable allTests is set,
+// Reference fails the test instead. The type skipping records which of the two happened.
 func TestAMissingProgramSkipsOrFailsTheTest(t *testing.T) {
 	t.Setenv("PATH", t.TempDir())
 	wants := map[string]string{"": "skip: NOT COMPARED: ", "1": "fail: " + allTests + " is set, but "}

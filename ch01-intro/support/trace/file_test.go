@@ -24,8 +24,9 @@ func write(t *testing.T, path, name string, steps func(hop.Hook)) []Event {
 	return events
 }
 
-// A leader and a follower each record their part of one write in a file of their own. The test checks one of
-// the follower's events in full, and then the merged trace, in which the follower's lines are indented.
+// A leader and a follower each record their part of one write in a file of their own. The test checks one of the
+// follower's events in full, and then the merged trace, in which the follower's lines are indented. Merge
+// renames the members to S1 and S2, and the request to #1.
 func TestTheFilesOfServersAreMerged(t *testing.T) {
 	const m1, m2, request = 0x8e9e05c52164694d, 0x91bc3c398fb3c146, 0x694d7587dd5a2c04
 	dir := t.TempDir()
@@ -46,6 +47,7 @@ func TestTheFilesOfServersAreMerged(t *testing.T) {
 		hook.At(hop.Applying, hop.IDs{Term: 2, Index: 9}) // in the file, but not in the trace
 		hook.At(hop.Applied, hop.IDs{Term: 2, Index: 9, Request: request})
 	})
+	// The follower's third event comes from the hop Saving.
 	want := Event{
 		V: Version, Seq: 3, At: follower[2].At, Kind: Save, Node: m2, Term: 2, Index: 9, Last: 9,
 		Text: "entry 9", Place: follower[2].Place,

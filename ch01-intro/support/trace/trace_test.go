@@ -108,7 +108,7 @@ func TestHashDiffersForDifferentRuns(t *testing.T) {
 	require.NotEqual(t, base, hash(swapped), "order counts")
 }
 
-func TestNarrativeAndTable(t *testing.T) {
+func TestNarrativeAndTable(t *testing.T) { // Columns are 24 wide, so one line is cut short.
 	var text, table strings.Builder
 	require.NoError(t, Narrate(&text, election()))
 	require.Equal(t, `    0.000 ms  run paper, 2 nodes

@@ -20,6 +20,8 @@ func TestCues(t *testing.T) {
 	w, err := parse(lang.English, english,
 		"S1 leads. // S2: follows | election 3 | IS LEADER | 2/t1 +term -match | a || b … c")
 	require.NoError(t, err)
+	// The fields are Sentence, Notes, Chapter, Script, Paragraph, Bug, Event, Mark, Parts, Code, Line and
+	// Figure.
 	require.Equal(t, []Cue{{
 		"S1 leads.", []string{"S2: follows"}, "ch02", "election", 3, "", "IS LEADER", "2/t1",
 		"+term -match", Span{"a || b", "c"}, 27, "",

@@ -137,8 +137,9 @@ S1 candidate
 ~~~
 `
 
-// A chapter's lesson is its README, and Read returns it first. The test also checks that the lesson's excerpt
-// comment becomes a Stop, and that its output is assigned to its command.
+// A chapter's lesson is its README, and Read returns it first. The sample lesson has an excerpt comment at line
+// 11, which must become a Stop. It also has output at line 16, which must be assigned to the command in the
+// section before.
 func TestALessonComesBeforeTheWalksOfItsChapter(t *testing.T) {
 	top := files(english, chinese)
 	top["ch02/README.md"] = file(lesson)
@@ -212,8 +213,10 @@ func TestAMistakeHasFileAndLine(t *testing.T) {
 		_, err := Read(files(strings.Replace(english, c.old, c.new, 1), chinese), lang.English)
 		require.ErrorContains(t, err, c.want)
 	}
+	// Unlike a block marked "go", a block marked "text" is allowed.
 	_, err := Read(files(strings.Replace(english, "of text.", "~~~text\na drawing\n~~~", 1), chinese), lang.English)
 	require.NoError(t, err)
+	// A file name must begin with a section number. If a word follows, the title must be a question.
 	_, err = Read(fstest.MapFS{"ch02/book/en/2.1-odd.md": file(english)}, lang.English)
 	require.ErrorContains(t, err, "2.1-odd.md:4: the title is not a question")
 	_, err = Read(fstest.MapFS{"ch02/book/en/election.md": {}}, lang.English)
@@ -233,6 +236,7 @@ func TestBothLanguagesAreTheSameWalk(t *testing.T) {
 		_, err := Read(files(english, strings.Replace(chinese, c.old, c.new, 1)), lang.Traditional)
 		require.ErrorContains(t, err, c.want)
 	}
+	// The sample has no file in Simplified Chinese, and the error must name the missing file.
 	_, err := Read(files(english, chinese), lang.Simplified)
 	require.ErrorContains(t, err, "ch02/book/zh-CN/2.1.md")
 }
@@ -351,6 +355,8 @@ const First, Second = 1, 2
 	require.Error(t, err)
 }
 
+// A translation takes as many lines as the comment that it replaces. Item 2 has no translation, so it stays in
+// English, and the argument of say is a string, so it is not touched.
 func TestATranslationKeepsTheNumberOfEveryLine(t *testing.T) {
 	const source = `// grow makes room,
 // and has two rules:
@@ -373,6 +379,8 @@ func grow() { // 不缩小。
 }`, comments.Translate(source, lang.Simplified))
 }
 
+// A Place is in one of two releases of etcd: the book's (v3.3.8) or today's (v3.7.1). Today the folder raft is a
+// repository of its own. A URL into any other release is not a Place.
 func TestAPlaceRoundTripsThroughItsURL(t *testing.T) {
 	for url, place := range map[string]Place{
 		"https://github.com/etcd-io/etcd/blob/v3.3.8/raft/raft.go#L7": {Tag: BookTag, Path: "raft/raft.go", Line: 7},

@@ -19,9 +19,9 @@ func steps(t *testing.T, s Scene, acts ...Act) record.Recording {
 	return r
 }
 
-// The steps of a scene's recording must contain the same lines that playing its commands as a script prints.
-// The recording must also be complete, and may end with a violated invariant only if the script expects a
-// history that is not linearizable.
+// A scene can be recorded for an animation, or played as a script. Both must give the same lines of output. The
+// recording must not be cut short by a size limit (Full), and it ends with a violated invariant (Broken) exactly
+// if the script expects a history that is not linearizable.
 func TestARecordingShowsWhatItsScriptPrints(t *testing.T) {
 	for _, scene := range Scenes() {
 		r := steps(t, scene)
@@ -35,6 +35,7 @@ func TestARecordingShowsWhatItsScriptPrints(t *testing.T) {
 		require.Equal(t, stale, r.Steps[len(r.Steps)-1].Broken != 0, scene.Name)
 		require.False(t, r.Full, scene.Name)
 
+		// Leave out the commands that do not change the cluster, such as expectations.
 		lines = slices.DeleteFunc(lines, func(line string) bool {
 			return commands[strings.Fields(line)[0]].effect == noChange
 		})
@@ -42,6 +43,7 @@ func TestARecordingShowsWhatItsScriptPrints(t *testing.T) {
 		printed, err := NewPlayer(paperengine.Engine{}).Play(script)
 		require.NoError(t, err)
 		for _, step := range r.Steps {
+			// Skip the steps that show a command, because a script does not print its commands.
 			if !slices.Contains(lines, step.Lines[0]) {
 				recorded = append(recorded, step.Lines...)
 			}
@@ -52,8 +54,9 @@ func TestARecordingShowsWhatItsScriptPrints(t *testing.T) {
 	}
 }
 
-// A branch is a run into which the user has inserted a command (an Act). Wherever the test inserts a crash,
-// the steps before the crash must stay the same, and the recording must open at the crash.
+// A branch is a run into which the user has inserted a command (an Act). The test inserts a crash after each
+// step in turn. The earlier steps must stay the same, and the step that is shown first (Start) must be the
+// crash.
 func TestABranchKeepsAllEarlierSteps(t *testing.T) {
 	scene := NewScene("nodes=3 heartbeat=5")
 	whole := steps(t, scene)
@@ -77,8 +80,9 @@ func TestAnActLosesOneMessage(t *testing.T) {
 	require.Equal(t, branch.Start, branch.Messages[1].Ended)
 }
 
-// RecordUntil keeps only the last moves of a run, here those up to move 500. Its steps and its first message
-// must agree with the same part of the full recording.
+// A move is one small change, such as a tick or a delivery, and move n is recorded as step n-1. RecordUntil
+// keeps only the last windowMoves moves, here those up to move 500. Their steps must be the same as in the full
+// recording.
 func TestAWindowShowsTheSameRun(t *testing.T) {
 	scene := NewScene("nodes=5 heartbeat=3")
 	acts := []Act{{50, "crash 3"}, {400, "restart 3"}, {900, "heal"}}
@@ -89,11 +93,14 @@ func TestAWindowShowsTheSameRun(t *testing.T) {
 	for _, step := range window.Steps {
 		require.Equal(t, whole.Steps[step.Moves-1].Lines, step.Lines)
 	}
+	// The window's first message is the oldest one that ends after the window's first step.
 	require.Equal(t, whole.Messages[slices.IndexFunc(whole.Messages, func(m record.Message) bool {
 		return m.Ended >= window.Steps[0].Moves
 	})].Seq, window.Messages[0].Seq)
 }
 
+// The user delays the first message just after it is sent. It must still arrive, but in a later step (Ended)
+// than the eleventh message.
 func TestADelayedMessageIsOvertaken(t *testing.T) {
 	scene := NewScene("nodes=3")
 	first := steps(t, scene).Messages[0]
@@ -102,8 +109,9 @@ func TestADelayedMessageIsOvertaken(t *testing.T) {
 	require.Greater(t, branch.Messages[0].Ended, branch.Messages[10].Ended)
 }
 
-// A command that would run almost forever is cut short, and the recording is marked as Full. In the second
-// half, each key of the map is a part of the error with which Record must refuse the inserted commands.
+// An Act inserts a command after the given number of moves, such as ticks and deliveries. A command that would
+// run almost forever is cut short, and the recording is marked as Full. In the second half, each key of the map
+// is a part of the error with which Record must refuse the acts.
 func TestARecordingIsBounded(t *testing.T) {
 	scene := NewScene("nodes=3")
 	for _, endless := range []string{"run 2000000000", "tick 1 2000000000"} {
@@ -115,7 +123,8 @@ func TestARecordingIsBounded(t *testing.T) {
 		"acts are short":   {{1, "propose 1 x=" + strings.Repeat("v", 100)}},
 		"is no server":     {{1, "crash 4"}},
 		"must follow move": {{5, "heal"}, {2, "heal"}},
-		"an earlier step":  {{1, "run 9000"}, {9000, "heal"}},
+		// The recording is already full when the second act is due.
+		"an earlier step": {{1, "run 9000"}, {9000, "heal"}},
 	} {
 		_, err := scene.Record(paperengine.Engine{}, acts...)
 		require.ErrorContains(t, err, want)

@@ -22,8 +22,10 @@ func TestScripts(t *testing.T) {
 			if err != nil {
 				t.Errorf("%s: %v", d.Pos, err)
 			}
+			// A script marks some expected lines as details with the prefix "~ ", which Play does not print. If
+			// that is the only difference, return the expected text, so that the marks are kept.
 			if output == strings.ReplaceAll("\n"+d.Expected, "\n"+detail, "\n")[1:] {
-				return d.Expected // keep the marks of the details
+				return d.Expected
 			}
 			return output
 		})
@@ -143,6 +145,8 @@ func TestPartitionsAndHistories(t *testing.T) {
 	require.Equal(t, 5, strings.Count(out, "x=6"))
 }
 
+// Each key of the map is a false expectation or an invalid command, and its value is the error. Before it, S1
+// wins term 1, and commits its empty entry and x=5 as entries 1 and 2.
 func TestExpectationsCanFail(t *testing.T) {
 	for line, problem := range map[string]string{
 		"expect leader 2":         "expected leader: 2, got: 1",
@@ -185,6 +189,8 @@ type unfinishedEngine struct{ sim.Engine }
 
 func (unfinishedEngine) Name() string { panic("not written yet") }
 
+// unfinishedEngine panics with "not written yet". The output has only one panic, because the commands after
+// "elect 1" must not run.
 func TestAPanicEndsTheScript(t *testing.T) {
 	output, err := Run(unfinishedEngine{}, "elect 1\nlog\n\nelect 2\n")
 	require.ErrorContains(t, err, "elect 1: panic: not written yet")

@@ -44,8 +44,9 @@ func TestRandomFaults(t *testing.T) {
 	}
 }
 
-// With Explain set, a single server that elects itself must report the rules that it followed, in order, with
-// the values that each rule saw. The test also checks that a leader's status includes the match indexes.
+// With Explain set, a node reports the rules of the Raft paper that it followed, with the values that each
+// rule saw. A single server times out (Followers 2), campaigns (Candidates 1), wins (Candidates 2) and starts
+// its heartbeats (Leaders 1). Its status as leader must include the match indexes.
 func TestExplainNamesRules(t *testing.T) {
 	cfg := sim.Config{
 		ID:             1,
@@ -57,7 +58,7 @@ func TestExplainNamesRules(t *testing.T) {
 	}
 	node, err := Engine{}.Start(cfg, sim.Stored{})
 	require.NoError(t, err)
-	for range 20 {
+	for range 20 { // The election timeout is at most 19 ticks.
 		node.Tick()
 	}
 	r, ok := node.Ready()

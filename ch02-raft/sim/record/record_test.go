@@ -42,6 +42,8 @@ func TestACaseAndItsTraceEndInTheSameState(t *testing.T) {
 		traced, err := Read(traceFile(t, events...))
 		require.NoError(t, err)
 		require.NoError(t, traced.check())
+
+		// Start is the step that a viewer shows first. In these recordings, it is the last step.
 		for i, want := range whole.Steps[whole.Start].Nodes {
 			got := traced.Steps[traced.Start].Nodes[i]
 			require.Equal(t, fmt.Sprint(want.Role, want.Term, want.Commit), fmt.Sprint(got.Role, got.Term, got.Commit),
@@ -68,17 +70,21 @@ func TestTheTracesOfTwoServersShowAnEntryInFlight(t *testing.T) {
 			trace.Event{At: 4, Kind: trace.Save, Node: b, Index: 9, Last: 9},
 			trace.Event{At: 5, Kind: trace.Saved, Node: b, Last: 9}))
 	require.NoError(t, err)
+
+	// The message takes its Seq from the event that sent it, which is the third one.
 	require.Equal(t, []Message{{
 		Contents: sim.Contents{First: 9, Last: 9},
 		Seq:      3, From: 1, To: 2, Kind: "MsgApp", Sent: 2, Ended: 3,
 	}}, r.Messages)
-	end := r.Steps[r.Start].Nodes
+	end := r.Steps[r.Start].Nodes // Start is the last step.
 	require.Equal(t, []Entry{{Index: 9, Term: 2}}, r.Logs[end[0].Log])
 	require.Equal(t, []Entry{{Index: 9, Synced: true}}, r.Logs[end[1].Log], "a follower's trace does not tell the term")
 }
 
-// The constant step is a valid recording that lacks only its closing brace. Each key of the map is an invalid
-// file, and its value is a part of the expected error. A file that never ends must be refused too.
+// Each key of the map is an invalid file, and its value is a part of the expected error. The constant step is
+// a valid recording of one step and one node, without its closing brace. Each field that is appended to it
+// makes it refer to a step, a log, a text or a node that does not exist. A file that never ends must be
+// refused too.
 func TestABadFileIsRefused(t *testing.T) {
 	const step = `{"steps":[{"lines":["x"],"nodes":[{"log":0}]}],"texts":[{}],"logs":[[]]`
 	for text, want := range map[string]string{

@@ -86,6 +86,8 @@ func TestAFailureShowsHowToReplayIt(t *testing.T) {
 	require.Regexp(t,
 		`(?s)^seed (\d+): invariant 8, stable storage violated at [\d.]+ ms: S\d: it is in term \d+ and voted for S\d, its disk says`,
 		out)
+
+	// An election between two servers shows the bug, so the shrunk case needs no actions.
 	require.Regexp(t, `shrunk in \d+ runs from \d+ actions on 5 servers to 0 on 2`, out)
 	require.Regexp(t, `(\d) violations\n$`, out)
 
@@ -102,6 +104,8 @@ func TestAFailureShowsHowToReplayIt(t *testing.T) {
 	require.NoError(t, err)
 	steps, err := record.Read(bytes.NewReader(file))
 	require.NoError(t, err)
+
+	// The recording opens at Start, which must be the first step with a broken invariant.
 	require.Equal(t, "invariant 8, stable storage", steps.Texts[steps.Steps[steps.Start].Broken].EN)
 	require.Zero(t, steps.Steps[steps.Start-1].Broken)
 

@@ -46,6 +46,7 @@ func lastFrames[State any](t *testing.T, name, verb string, compare func(state S
 func TestTheRulerMatchesTheLogCommand(t *testing.T) {
 	for _, name := range []string{"unstable", "raftlog"} {
 		lastFrames(t, name, "log", func(r Ruler, printed string) {
+			// Storage starts with a dummy entry, which is not printed as ■.
 			require.Equal(t, strings.Count(printed, "■"), len(r.Storage)-1, printed)
 			require.Equal(t, strings.Count(printed, "□"), len(r.Unstable), printed)
 			marks := strings.Split(printed, "\n")[4]

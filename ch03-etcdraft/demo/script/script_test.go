@@ -12,7 +12,8 @@ import (
 	"insideetcd/ch02-raft/demo/scenario"
 )
 
-// TestScripts plays every script. After a change, read the difference before you accept it with -rewrite.
+// Each file in testdata is a script of commands with their expected output. If the output changes, read the
+// difference before you accept it with -rewrite.
 func TestScripts(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		p := newPlayer()
@@ -24,8 +25,8 @@ func TestScripts(t *testing.T) {
 	})
 }
 
-// The demo must print exactly what the tests check, and both languages must have comments at the same
-// steps.
+// Play must print each script as it is recorded in testdata, in English and in Chinese. The two versions may
+// differ in the text of their comments, but must have comments at the same steps.
 func TestPlayGivesTheRecordedScriptInBothLanguages(t *testing.T) {
 	comment := regexp.MustCompile(`(?m)(^#.*\n)+`)
 	scripts, err := files.ReadDir("testdata")
@@ -37,7 +38,7 @@ func TestPlayGivesTheRecordedScriptInBothLanguages(t *testing.T) {
 			var output strings.Builder
 			require.NoError(t, Play(lang.Story{Out: &output, In: l}, name), name)
 
-			// Long lines are wrapped, and details lose their marks.
+			// Play wraps long lines, so white space is ignored. It also drops the "~ " that marks a line as a detail.
 			withoutMarks := strings.ReplaceAll(scriptText(t, name, l), "\n~ ", "\n")
 			want := strings.Join(strings.Fields(withoutMarks), "")
 			got := strings.Join(strings.Fields(output.String()), "")
@@ -56,7 +57,8 @@ func scriptText(t *testing.T, name string, language lang.Language) string {
 }
 
 func TestWrongScriptsAreRefused(t *testing.T) {
-	// Each key is a script, and its value is a part of the expected error.
+	// Each key is a script, and its value is a part of the expected error. The last script fails because
+	// the output that it expects, after "----", is not what its command prints.
 	for text, want := range map[string]string{
 		"campaign":                   "not running",
 		"start\ndance":               "no such command",

@@ -59,6 +59,8 @@ func TestRegression_R5_MixedOptionsAlwaysElectALeader(t *testing.T) {
 	}}
 	for seed := range testenv.Size[uint64](20, 150) {
 		plan := sim.Draw("raft", 3+int(seed%3), seed)
+
+		// Lease reads depend on CheckQuorum, which Tune now chooses separately for each member.
 		plan.Rates.LeaseRead, plan.Rates.CheckQuorum = false, false
 		r, err := sim.Run(mixed, plan)
 		require.NoError(t, err)

@@ -45,7 +45,7 @@ func TestServerJSON(t *testing.T) {
 		m := show()
 		require.Equal(t, "StateFollower", m["state"])
 		require.Equal(t, "b2", m["leaderInfo"].(map[string]any)["leader"])
-		require.Equal(t, "9.99s", m["leaderInfo"].(map[string]any)["uptime"])
+		require.Equal(t, "9.99s", m["leaderInfo"].(map[string]any)["uptime"]) // counted from the first append
 		require.EqualValues(t, 1000, m["recvAppendRequestCnt"])
 		require.InDelta(t, 100, m["recvPkgRate"], 1)
 		require.InDelta(t, 5000, m["recvBandwidthRate"], 50)

@@ -41,6 +41,7 @@ func segmentOfEtcd(t *testing.T) []byte {
 	return segment
 }
 
+// The listing of a log segment that etcd 3.4.23 wrote must match testdata/list.txt, apart from spacing.
 func TestDescribesEtcdsLog(t *testing.T) {
 	var out strings.Builder
 	require.NoError(t, dump(&out, dataDir(t, segmentOfEtcd(t))))

@@ -77,8 +77,9 @@ func replacedEntry(index, term uint64) raftpb.Entry {
 }
 
 // The log holds two versions of the last two entries before a snapshot. A former leader wrote the first
-// version, followed by two more entries, and its successor replaced all four. A reader that starts at
-// the snapshot must not return the two extra entries, but etcd does.
+// version, followed by two more entries, and its successor replaced all four. A reader that starts at the
+// snapshot must not return the two extra entries, but etcd does. Every replacedEntry writes the key /ghost, so
+// that key shows that etcd has applied one.
 func TestEtcdRestoresEntriesThatASnapshotReplaced(t *testing.T) {
 	w := runEtcdUntilSnapshot(t)
 	at, term := w.snapshot.Metadata.Index, w.state.Term

@@ -227,7 +227,10 @@ func TestDebianEtcdsLogIsReadCompletely(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, named[len(named)-1].Index, newest.Metadata.Index)
 
+	// The flag -etcd.megabytes adds large values, and every 64 MB of them fill another segment.
 	require.GreaterOrEqual(t, countSegments(t, w.dir), 1+*etcdMegabytes/64)
+
+	// The log must reach both the commit index and the last index that etcd applied.
 	require.NoError(t, wal.CheckComplete(ents[len(ents)-1].Index, st.Commit, w.applied))
 	var out strings.Builder
 	require.NoError(t, dump(&out, w.dir))
@@ -249,9 +252,8 @@ func readLog(t *testing.T, dir string, from walpb.Snapshot) ([]byte, raftpb.Hard
 	return metadata, st, ents
 }
 
-// The test rewrites etcd's data directory with packages wal and snap, using segments of 1 KB. etcd must
-// start on the result with the same keys and revision in both stores, and must be able to keep writing
-// to it.
+// The test rewrites etcd's data directory with packages wal and snap, using segments of 1 KB. etcd must start
+// on the result with the same v2 keys, v3 keys and revision, and must be able to keep writing to it.
 func TestEtcdStartsOnALogThatWeRewrote(t *testing.T) {
 	theirs := runEtcd(t)
 	ours := filepath.Join(t.TempDir(), "data")

@@ -11,8 +11,8 @@ import (
 	"insideetcd/ch03-etcdraft/raftpb"
 )
 
-// A log that was cut off between two records looks complete, but the commit index shows that
-// entries are missing.
+// A log that was cut off between two records looks complete, but its commit index shows that entries are
+// missing. The test imitates such a log by saving a commit index of 9 with only entry 1.
 func TestALostTailIsRefused(t *testing.T) {
 	quiet, dir := slog.New(slog.DiscardHandler), filepath.Join(t.TempDir(), "member")
 	log, err := openLog(quiet, dir, 1)

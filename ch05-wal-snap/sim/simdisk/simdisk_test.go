@@ -127,7 +127,8 @@ func TestSectorsSurviveIndependently(t *testing.T) {
 	}
 }
 
-// After a power cut, a sector holds one of the versions that it had since the last sync.
+// After a power cut, a sector holds one of the versions that it had since the last sync. Here those are "aa",
+// "bb" and "bc". The second argument of write is the offset.
 func TestASectorHoldsOneOfItsVersions(t *testing.T) {
 	got := outcomes(t, AnyOrder, func(b *bench) {
 		b.write("aa", 0)
@@ -135,7 +136,7 @@ func TestASectorHoldsOneOfItsVersions(t *testing.T) {
 		b.write("bb", 0)
 		b.write("c", 1)
 	}, (*bench).content)
-	delete(got, "ba") // torn
+	delete(got, "ba") // The write of "bb" may also be torn after its first byte.
 	require.NotContains(t, got, "ac", "the second write must not survive without the first")
 	require.Len(t, got, 3, "%v", got)
 }
@@ -174,8 +175,8 @@ func TestNamesNeedTheirDirectorySynced(t *testing.T) {
 	require.Equal(t, map[string]int{"[g new]": 200}, synced)
 }
 
-// Restart simulates a killed process. Its open files stop working and its locks are released, but the next
-// process still reads the unsynced data. After Stop, every call fails.
+// Restart simulates a killed process. Its open files stop working (invariant 3 of Disk) and its locks are
+// released, but the next process still reads the unsynced data. After Stop, every call fails.
 func TestAKilledProcessLosesNothingButItsLocks(t *testing.T) {
 	b := newBench(t, 1)
 	b.write("written", 0)
@@ -215,6 +216,8 @@ func TestASyncAfterAFailedSyncSavesNothing(t *testing.T) {
 	require.Less(t, kept, 50)
 }
 
+// All files share the 100 bytes of the disk, so only 70 bytes of a write at offset 30 fit. Removing the file
+// frees its space for another one.
 func TestAFullDiskReturnsENOSPC(t *testing.T) {
 	b := newBench(t, 1)
 	b.SetCapacity(100)
@@ -262,7 +265,7 @@ func TestBehavesAsAFileSystem(t *testing.T) {
 	require.Error(t, b.Remove("/d"), "a directory that is not empty cannot be removed")
 	require.ErrorIs(t, b.Remove("/d/none"), os.ErrNotExist)
 	require.NoError(t, b.RemoveAll("/none/at/all"))
-	require.Error(t, b.Rename(path, "/f"))
+	require.Error(t, b.Rename(path, "/f")) // A rename into another directory is not simulated.
 	b.write("abc", 2)
 	buf := make([]byte, 10)
 	n, err := b.f.ReadAt(buf, 1)

@@ -27,6 +27,9 @@ func TestTheSameSeedGivesTheSameRunOnABusyProcessor(t *testing.T) {
 	runs := func() (results []string) {
 		for seed := 90; seed < 90+*repeatedSeeds; seed++ {
 			var counts Counts
+
+			// The third engine keeps its log on simulated disks. The field Calls of its counts is a hash of all
+			// calls to those disks.
 			for _, engine := range []sim.Engine{paperengine.Engine{}, production, On(production, &counts)} {
 				r, err := sim.Run(engine, sim.DrawFor(engine, 3+seed%3, uint64(seed)))
 				require.NoError(t, err)

@@ -41,6 +41,8 @@ func TestSeeds(t *testing.T) {
 		}
 	}
 	t.Logf("%d seeds, no violation, acknowledged entries lost: 0; disks: %+v; runs: %+v", seed-*from, counts.Sum(), total)
+
+	// With this many seeds, every kind of fault and recovery should have occurred at least once.
 	if *seeds >= 200 {
 		counts := counts.Sum()
 		for what, n := range map[string]int64{
@@ -57,6 +59,8 @@ func TestSeeds(t *testing.T) {
 		} {
 			require.Positive(t, n, "no run had %s: the test does not cover it", what)
 		}
+
+		// The list moments holds the kinds of disk call at which a fault can be injected.
 		for i, op := range moments {
 			require.Positive(t, counts.Moments[i], "no crash came before a %s: the test does not cover it", op)
 		}

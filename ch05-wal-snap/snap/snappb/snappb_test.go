@@ -19,13 +19,15 @@ message snapshot {
 }
 `
 
+// CheckWriting compares the two encodings for random values, drawn with seed 1, and for the listed edge cases:
+// nil data and empty data.
 func TestEncodingMatchesTheProtobufLibrary(t *testing.T) {
 	s := wiretest.Compile(t, layout)
 	wiretest.CheckWriting(t, s, "snapshot", 1, snappb.Snapshot{}, snappb.Snapshot{Data: []byte{}})
 }
 
-// A snapshot file from etcd must encode back to the same bytes, have a correct checksum, and contain a
-// Raft snapshot.
+// A snapshot file from etcd must encode back to the same bytes, have a correct checksum, and contain a Raft
+// snapshot. etcd took this snapshot at index 11.
 func TestRecordedFile(t *testing.T) {
 	b, err := os.ReadFile("testdata/etcd-3.4.23.snap")
 	require.NoError(t, err)

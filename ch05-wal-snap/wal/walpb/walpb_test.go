@@ -56,6 +56,8 @@ func TestRecordedLog(t *testing.T) {
 // etcd 3.5 adds a conf_state field to the snapshot record. Unmarshal skips it.
 func TestSnapshotOfALaterVersion(t *testing.T) {
 	var s walpb.Snapshot
+
+	// The fields are the index (tag 0x08), the term (tag 0x10), and a conf_state of 4 bytes (tag 0x1a).
 	require.NoError(t, s.Unmarshal([]byte{0x08, 11, 0x10, 2, 0x1a, 4, 0x08, 7, 0x28, 0}))
 	require.Equal(t, walpb.Snapshot{Index: 11, Term: 2}, s)
 	require.Equal(t, []byte{0x08, 11, 0x10, 2}, s.AppendTo(nil))

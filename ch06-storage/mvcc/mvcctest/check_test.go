@@ -45,8 +45,11 @@ func progress(rev int64) Response                      { return Response{Revisio
 
 var everything = Watch{Key: []byte{0}, RangeEnd: []byte{0}, StartRev: 2}
 
-// Check must find no violation in any of these streams. The first argument of events is the response's
-// revision, and a name such as a3 stands for the change of key a at revision 3.
+// Check must find no violation in any of these streams.
+//
+// The history is a2 b2 a3 a4 c4 b5, where a3 stands for the change of key a at revision 3, and a4 is the only
+// deletion. The first argument of events is the response's revision. Through is the revision up to which all
+// events must have arrived.
 func TestGoodStreams(t *testing.T) {
 	from := func(rev int64) Watch {
 		w := everything
@@ -85,6 +88,10 @@ func TestGoodStreams(t *testing.T) {
 
 // After a compaction at revision 4, a watch that needs earlier events may end without them, and an event at 4
 // may lack its prev_kv. An event at 5 must still have its prev_kv.
+//
+// The history is a2 b2 a3 a4 c4 b5, where a3 stands for the change of key a at revision 3, and a4 is the only
+// deletion. Through is the revision up to which all events must have arrived. The watch named everything
+// covers all keys from revision 2.
 func TestCompactionExcusesMissingEvents(t *testing.T) {
 	h := history(t)
 	h.Compacted(4)
@@ -103,8 +110,11 @@ func TestCompactionExcusesMissingEvents(t *testing.T) {
 	require.Equal(t, Faithful, violations[0].Guarantee)
 }
 
-// TestEachGuaranteeCanBeBroken checks streams that each break one guarantee. Check must report that guarantee
-// and no other. A name such as a3 stands for the change of key a at revision 3.
+// Each stream breaks one guarantee. Check must report that guarantee and no other.
+//
+// The history is a2 b2 a3 a4 c4 b5, where a3 stands for the change of key a at revision 3, and a4 is the only
+// deletion. The first argument of events is the response's revision. Through is the revision up to which all
+// events must have arrived.
 func TestEachGuaranteeCanBeBroken(t *testing.T) {
 	keyA := Watch{Key: []byte("a"), StartRev: 2}
 	keyZ := Watch{Key: []byte("z"), StartRev: 2} // This key has no events.
@@ -166,7 +176,8 @@ func TestEachGuaranteeCanBeBroken(t *testing.T) {
 	}
 }
 
-// Premature progress is reported twice: at the progress response, and again when the event arrives.
+// The stream reports progress to revision 3 before it has sent a3, the event at that revision. Check reports
+// this twice: at the progress response (index 1), and again when the event arrives (index 2).
 func TestPrematureProgressIsReportedTwice(t *testing.T) {
 	stream := []Response{events(2, a2), progress(3), events(3, a3)}
 	violations := Check(history(t), Watch{Key: []byte("a"), StartRev: 2}, stream)
@@ -175,9 +186,10 @@ func TestPrematureProgressIsReportedTwice(t *testing.T) {
 	require.Equal(t, []any{Bookmarkable, 2}, []any{violations[1].Guarantee, violations[1].At})
 }
 
-// An event that creates a key has no prev_kv, even if the same transaction deleted the key first.
+// An event that creates a key has no prev_kv, even if the same transaction deleted the key first. Here a3 is a
+// put at revision 3, and a4 deletes the key at revision 4.
 func TestACreatedKeyHasNoPrevKV(t *testing.T) {
-	again := put("a", "3", 4, 4, 1)
+	again := put("a", "3", 4, 4, 1) // It is created and modified at revision 4, with version 1.
 	h, err := HistoryOf([]*mvccpb.Event{a2, a3, a4, again})
 	require.NoError(t, err)
 	prevA := Watch{Key: []byte("a"), StartRev: 4, PrevKV: true, Through: 4}
@@ -187,13 +199,15 @@ func TestACreatedKeyHasNoPrevKV(t *testing.T) {
 	require.Equal(t, Faithful, violations[0].Guarantee)
 }
 
-// The stream skips revision 3. The message says "response -1" because the missing event is found only at the
-// end.
+// The stream has the events of revisions 2 and 4, but skips the put of key a at revision 3. The message says
+// "response -1" because the missing event is found only at the end.
 func TestAViolationExplainsItself(t *testing.T) {
 	violations := Check(history(t), everything, []Response{events(2, a2, b2), events(4, a4, c4)})
 	require.Equal(t, `watch 0, response -1: not reliable: left out: PUT "a" at 3`, fmt.Sprint(violations[0]))
 }
 
+// Each call to Add is one transaction, so its events must share one revision, which must be above all earlier
+// ones. A name such as a3 stands for the change of key a at revision 3.
 func TestHistoryRejectsOutOfOrderRevisions(t *testing.T) {
 	h := NewHistory()
 	require.NoError(t, h.Add())

@@ -35,6 +35,7 @@ func TestTheLogLevelChanges(t *testing.T) {
 		{`{}`, 400, `{"message":"Invalid log level "}`, slog.LevelError},
 		{`{"Level":5}`, 400, `{"message":"Invalid json body"}`, slog.LevelError},
 		{``, 400, `{"message":"Invalid json body"}`, slog.LevelError},
+		// This body is valid JSON, but it is too long.
 		{`{"Level":"INFO"` + strings.Repeat(" ", maxLogLevelBody) + `}`, 400,
 			`{"message":"Invalid json body"}`, slog.LevelError},
 	} {
@@ -43,6 +44,8 @@ func TestTheLogLevelChanges(t *testing.T) {
 		require.Equal(t, c.response, w.Body.String())
 		require.Equal(t, c.level, level.Level(), "%.40s", c.body)
 	}
+
+	// The response to any other method says that only PUT is allowed.
 	require.Equal(t, "PUT", serve(h, "GET", LogLevelPath, "").Header().Get("Allow"))
 }
 

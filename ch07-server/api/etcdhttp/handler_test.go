@@ -41,7 +41,8 @@ func ask(t *testing.T, m *member, method, target string) *httptest.ResponseRecor
 	return w
 }
 
-// The response bodies were recorded with curl from etcd 3.4.23.
+// The response bodies were recorded with curl from etcd 3.4.23, except that our server reports its own version,
+// 3.4.45. The last column is the Content-Type, which is not checked if it is empty.
 func TestResponsesMatchEtcd34(t *testing.T) {
 	v := version.MustParse(version.Cluster)
 	healthy := member{cluster: &v, leader: 1}
@@ -112,7 +113,7 @@ func TestPathsAreCleaned(t *testing.T) {
 func TestMetricsAreInTheTextFormat(t *testing.T) {
 	// A successful health check increments the counter that the test looks for.
 	ask(t, &member{leader: 1}, "GET", "/health")
-	w := ask(t, &member{}, "POST", "/metrics")
+	w := ask(t, &member{}, "POST", "/metrics") // Unlike /health, /metrics also accepts POST.
 	require.Equal(t, 200, w.Code)
 	require.Contains(t, w.Header().Get("Content-Type"), "text/plain; version=0.0.4")
 	require.Regexp(t, `(?m)^etcd_server_health_success [1-9]`, w.Body.String())

@@ -99,7 +99,7 @@ func requireOpen(t *testing.T, c net.Conn, msg string) {
 func TestTheLongestSilentConnectionIsClosedFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newTestPort(t, 3)
-		refused := count(t, RefusedConnection)
+		refused := count(t, RefusedConnection) // This metric counts the connections closed to make room.
 		used, server := c.connect()
 		c.request(server)
 		silent, _ := c.connect()
@@ -156,6 +156,8 @@ func TestAClientThatDoesNotReadItsResponseIsClosed(t *testing.T) {
 		slow, stalled := clients[0], clients[1]
 		time.Sleep(time.Hour)
 		require.Equal(t, 2, c.limiter.conns.Len(), "a client may pause")
+
+		// From now on, the slow client reads 64 KiB every second, and the stalled client still reads nothing.
 		writers.Go(func() {
 			for piece := make([]byte, 64<<10); ; time.Sleep(time.Second) {
 				if _, err := io.ReadFull(slow, piece); err != nil {
@@ -163,6 +165,8 @@ func TestAClientThatDoesNotReadItsResponseIsClosed(t *testing.T) {
 				}
 			}
 		})
+
+		// If the port never makes room, closing the listener makes connect fail instead of hanging.
 		time.AfterFunc(time.Minute, func() { _ = c.l.Close() })
 
 		// A third client needs room, so the stalled client is cut off before it has received its 8 MiB.
@@ -180,7 +184,7 @@ func TestASlowFirstRequestIsNotDisconnected(t *testing.T) {
 		c := newTestPort(t, 1)
 		sending, server := c.connect()
 		request := begin(server)
-		c.dial()
+		c.dial() // A second client waits for the only connection that the port allows.
 		arrived := make(chan *Conn, 1)
 		go func() {
 			accepted, err := c.l.Accept()
@@ -196,7 +200,7 @@ func TestASlowFirstRequestIsNotDisconnected(t *testing.T) {
 		}
 		request.Serve()
 		request.End()
-		require.NotNil(t, <-arrived)
+		require.NotNil(t, <-arrived) // The second client gets in once the request has ended.
 	})
 }
 
@@ -320,6 +324,7 @@ func TestAClientWithManyPasswordsDelaysOthersByOneHash(t *testing.T) {
 		require.NoError(t, RunBcrypt(callOn(honest), hash))
 		require.Equal(t, 2*hashTime, time.Since(start), "another connection waits for one hash")
 
+		// Only two of the 400 checks can have started: one before the honest client's hash, and one after it.
 		leave()
 		hashed := 0
 		for range cap(results) {

@@ -38,8 +38,8 @@ var recorded = fixed{
 	version: &version.Version{Major: 3, Minor: 4},
 }
 
-// TestResponsesMatchEtcd compares our responses with those recorded with curl from Debian's etcd 3.4.23.
-// Only the server's own version differs.
+// TestResponsesMatchEtcd compares our responses with those recorded with curl from Debian's etcd 3.4.23. Only the
+// server's own version differs. The fixture named recorded has the cluster ID and the single member of that etcd.
 func TestResponsesMatchEtcd(t *testing.T) {
 	const (
 		json    = "application/json"

@@ -30,6 +30,8 @@ func (h hashed) HashHere(revision int64) (Hash, error) {
 // cluster ID that the request carries, if any. The rest of the test checks that the client, AskHash, understands
 // those responses.
 func TestPeersServeAndFetchHashes(t *testing.T) {
+	// The member has a hash for revision 3, and returns err for any other revision. Its cluster ID, recorded.id,
+	// is 257ba440f5157e3.
 	member := hashed{
 		hashes: map[int64]Hash{3: {Sum: 4113788180, Revision: 5, CompactRevision: -1}}, err: mvcc.ErrFutureRev,
 	}
@@ -62,6 +64,6 @@ func TestPeersServeAndFetchHashes(t *testing.T) {
 	require.Equal(t, member.hashes[3], hash)
 	_, err = AskHash(t.Context(), http.DefaultClient, server.URL, recorded.id, 99)
 	require.Equal(t, mvcc.ErrFutureRev, err)
-	_, err = AskHash(t.Context(), http.DefaultClient, server.URL, 7, 3)
+	_, err = AskHash(t.Context(), http.DefaultClient, server.URL, 7, 3) // 7 is the ID of another cluster.
 	require.ErrorContains(t, err, "cluster ID mismatch")
 }

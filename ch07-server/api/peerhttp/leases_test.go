@@ -11,7 +11,7 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 )
 
-// The keys of a lease can exceed the usual size limit of a response, and yet all of them must arrive.
+// Ask must return all keys of a lease even if the leader's response is very large. Here it is about 10 MB.
 func TestAllKeysOfALeaseArrive(t *testing.T) {
 	want := &pb.LeaseTimeToLiveResponse{ID: 7}
 	for range 100 {

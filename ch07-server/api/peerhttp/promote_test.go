@@ -27,8 +27,8 @@ func (d *decided) PromoteHere(_ context.Context, id ids.ID) ([]*membership.Membe
 	return d.members, d.err
 }
 
-// If the leader refuses a promotion with one of the membership errors, the caller gets that same error. Any
-// other failure is reported as an HTTP error.
+// The fake leader responds to the promotion of member 7 with err. If that is one of the membership errors
+// (isKnown), the caller gets that same error. Any other failure is reported as an HTTP error.
 func TestPromotionsAreRequestedFromTheLeader(t *testing.T) {
 	voter := &membership.Member{ID: 7, RaftAttributes: membership.RaftAttributes{PeerURLs: []string{"http://m7:2380"}}}
 	for _, c := range []struct {

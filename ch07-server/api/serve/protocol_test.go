@@ -90,6 +90,9 @@ func post(t *testing.T, conn *http2.ClientConn, contentType string) string {
 	return string(body) + response.Trailer.Get("Grpc-Message")
 }
 
+// A gRPC request and an HTTP request on the same connection must each reach the right handler. The gRPC handler
+// reports the name in the client's certificate (joe) and the transport that served the call. The HTTP handler
+// responds with "hello " and the request body, which is empty.
 func TestAProxyMixesGRPCAndHTTPOnOneConnection(t *testing.T) {
 	l, config := tlsPort(t)
 	reportRoute(t).ServeClients(l)
@@ -103,7 +106,8 @@ func TestAProxyMixesGRPCAndHTTPOnOneConnection(t *testing.T) {
 	}
 }
 
-// On a port that serves only HTTP, even a request with the content type of gRPC goes to the HTTP handler, hello.
+// On a port that serves only HTTP, even a request with the content type of gRPC goes to the HTTP handler. That
+// handler responds with "hello " and the request body, which is empty.
 func TestAPortForHTTPServesNoGRPC(t *testing.T) {
 	l, config := tlsPort(t)
 	reportRoute(t).ServeWeb(l)
@@ -122,6 +126,8 @@ func TestAGRPCClientOverTLSGetsTheGRPCTransport(t *testing.T) {
 		defer conn.Close()
 		stream, err := conn.NewStream(t.Context(), &grpc.StreamDesc{}, "/a/b")
 		require.NoError(t, err)
+
+		// The handler fails every call with an error that names the client's certificate and the transport.
 		require.ErrorContains(t, stream.RecvMsg(nil), "joe through grpc-go")
 	}
 }
@@ -136,11 +142,13 @@ func TestAProxyCanOpenManyStreams(t *testing.T) {
 	conn := likeAProxy(t, l, config, "h2")
 	for i := range 300 {
 		r, _ := http.NewRequestWithContext(t.Context(), "POST", "https://x/a/b", nil)
+
+		// The Wait header makes the handler keep the stream open, like a watch.
 		r.Header = http.Header{"Content-Type": {"application/grpc"}, "Wait": {"1"}}
 		_, err := conn.RoundTrip(r)
 		require.NoError(t, err, "stream %d", i)
 	}
-	require.False(t, conn.CanTakeNewRequest())
+	require.False(t, conn.CanTakeNewRequest()) // All 300 streams that the server allows are open.
 
 	// With a context that is already canceled, StopClients must return although the streams are open.
 	ended, cancel := context.WithCancel(t.Context())
@@ -149,7 +157,9 @@ func TestAProxyCanOpenManyStreams(t *testing.T) {
 }
 
 // Each row has the protocols that a kind of client offers in its TLS handshake (ALPN), and the HTTP/2 settings
-// that it sends first. The last column says whether the server should conclude that the client sends only gRPC.
+// that it sends first. The last column says whether the server should conclude that the client sends only gRPC. It
+// should if the client does not offer http/1.1, and either sets nothing but the window and header sizes or sets
+// the number of streams to 0.
 func TestWhichClientsSendOnlyGRPC(t *testing.T) {
 	l, config := tlsPort(t)
 	type settings = []http2.Setting

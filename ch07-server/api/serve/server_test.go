@@ -143,7 +143,8 @@ func TestSlowBytesAreNotLost(t *testing.T) {
 	require.Contains(t, string(response), "hello hi")
 }
 
-// A silent connection must delay neither other connections nor the shutdown (invariant 3 of splitter).
+// Twenty connections send nothing, and one sends only half of the HTTP/2 preface. They must delay neither other
+// connections nor the shutdown, which must close them.
 func TestSilentConnectionsDelayNothing(t *testing.T) {
 	s, l := serving(t)
 	var silent []net.Conn
@@ -181,6 +182,8 @@ func (f *flaky) Accept() (net.Conn, error) {
 	return f.Listener.Accept()
 }
 
+// The first three calls to Accept fail with "too many open files". The server must keep trying, and then serve the
+// client.
 func TestAcceptingContinuesAfterFailures(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)

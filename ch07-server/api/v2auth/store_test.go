@@ -22,6 +22,9 @@ func TestUserLifecycle(t *testing.T) {
 	a := newAPI(t)
 	require.Equal(t, `{"message":"auth: No root user available, please create one"}`,
 		a.ask("", 409, "PUT", "/enable", ""))
+
+	// This creates root with the password "rp", and joe with the password "jp" and the role reader. The first two
+	// arguments of ask are the credentials and the expected status.
 	a.enabled()
 	require.Equal(t, `{"enabled":true}`, a.ask("", 200, "GET", "/enable", ""))
 	require.Equal(t, `{"message":"Insufficient credentials"}`, a.ask("", 401, "GET", "/users", ""))
@@ -30,6 +33,8 @@ func TestUserLifecycle(t *testing.T) {
 	require.True(t, a.mayRead("joe:jp", "/a/b"))
 	require.False(t, a.mayRead("joe:wrong", "/a/b"))
 	require.False(t, a.mayRead("", "/a/b"), "the role guest permits nothing here")
+
+	// Joe may not write the key that he may read.
 	require.False(t, a.store.MayUseKey(request("joe:jp", "PUT", "/v2/keys/a/b", ""), "/a/b", true, false))
 
 	a.ask("joe:jp", 401, "PUT", "/users/joe", `{"user":"joe","grant":["root"]}`)
@@ -48,6 +53,8 @@ func TestUserLifecycle(t *testing.T) {
 	require.True(t, a.mayRead("", "/x"))
 }
 
+// The requests set a password, change it, send one in malformed JSON, and sign in with a wrong one. None of these
+// passwords may appear in the saved store, the proposals (member.log) or the log messages (logged).
 func TestPasswordsAreNeitherLoggedNorProposed(t *testing.T) {
 	a := newAPI(t)
 	a.ask("", 201, "PUT", "/users/root", `{"user":"root","password":"sEcret1"}`)
@@ -70,6 +77,9 @@ func TestAClientKeyCannotPoseAsAUser(t *testing.T) {
 	forged := encode(User{User: "x", Password: auth.HashPassword("p", 4), Roles: []string{Root}})
 	_, err := a.member.Set("/1/mine", false, forged, v2store.TTLOptionSet{})
 	require.NoError(t, err)
+
+	// The first two names lead to the forged record, whose password is "p". Some of the others are indirect paths
+	// to the real user joe, whose password is "jp".
 	names := []string{"../../1/mine", "joe/../../../1/mine", "./joe", "joe/", "", ".", "..", "../users/joe"}
 	for _, name := range names {
 		require.False(t, a.mayRead(name+":p", "/a/b"), "no such user: %s", name)
@@ -84,6 +94,8 @@ func TestAClientKeyCannotPoseAsAUser(t *testing.T) {
 // its contents. A TTL on a file, or on a job that is posted to a queue, needs no extra permission.
 func TestADirectoryTTLNeedsPermissionForAllItsContents(t *testing.T) {
 	a := newAPI(t).enabled()
+
+	// Joe may write everything in /all. He may write /dir itself, but not the key /dir/theirs in it.
 	a.ask("root:rp", 201, "PUT", "/roles/writer",
 		`{"role":"writer","permissions":{"kv":{"write":["/dir","/file","/all","/all/*"]}}}`)
 	a.ask("root:rp", 200, "PUT", "/users/joe", `{"user":"joe","grant":["writer"]}`)
@@ -117,6 +129,8 @@ func TestAClientCertificateNamesAUser(t *testing.T) {
 		}
 		return r
 	}
+
+	// Joe may read /a/b. The two false arguments of MayUseKey ask for a read that is not recursive.
 	require.True(t, a.store.MayUseKey(certified("joe", "ca"), "/a/b", false, false))
 	require.True(t, a.store.MayManage(certified("root", "ca")))
 	require.False(t, a.store.MayUseKey(certified("unknown", "joe"), "/a/b", false, false),
@@ -128,7 +142,8 @@ func TestAClientCertificateNamesAUser(t *testing.T) {
 	require.False(t, a.store.MayManage(certified("root", "ca")))
 }
 
-// When two changes to the same user race, neither may undo what the other has added.
+// When two changes to the same user race, neither may undo what the other has added. Joe starts with the role
+// reader, and must end up with all three roles.
 func TestConcurrentChangesAreAllKept(t *testing.T) {
 	a := newAPI(t).enabled()
 
@@ -174,6 +189,8 @@ func TestACorrectPasswordIsHashedOnce(t *testing.T) {
 // records must grant no permissions, but root must still be able to sign in and delete them.
 func TestADamagedTreePermitsNothing(t *testing.T) {
 	a := newAPI(t).enabled()
+
+	// Damage the flag that enables authentication, the user joe, who could read /a/b, and the role for guests.
 	for path, value := range map[string]string{"/2/enabled": "{", "/2/users/joe": "[]", "/2/roles/guest": "3"} {
 		_, err := a.member.Set(path, false, value, v2store.TTLOptionSet{})
 		require.NoError(t, err)
@@ -181,6 +198,8 @@ func TestADamagedTreePermitsNothing(t *testing.T) {
 	require.False(t, a.mayRead("", "/a/b"))
 	require.False(t, a.mayRead("joe:jp", "/a/b"))
 	require.True(t, a.mayRead("root:rp", "/a/b"))
+
+	// Listing the users fails until joe's damaged record has been deleted.
 	a.ask("root:rp", 500, "GET", "/users", "")
 	a.ask("root:rp", 200, "DELETE", "/users/joe", "")
 	a.ask("root:rp", 200, "GET", "/users", "")

@@ -6,6 +6,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// The empty string counts as a role name or a pattern like any other. It must not be taken to mean that no
+// duplicate was found.
 func TestGrantingTheEmptyStringTwiceIsADuplicate(t *testing.T) {
 	twice := []string{"", ""}
 

@@ -41,6 +41,9 @@ func TestEventEncodingMatchesTheStructTags(t *testing.T) {
 	for _, e := range events {
 		want, err := json.Marshal(e)
 		require.NoError(t, err)
+
+		// The first two pairs strip the prefix /1, which leaves the root without a key. The last pair keeps an
+		// escaped backslash that is followed by b or f from being mistaken for \b or \f.
 		replacer := strings.NewReplacer(`"/1/`, `"/`, `"key":"/1",`, ``, `\b`, `\u0008`, `\f`, `\u000c`, `\\`, `\\`)
 		shown := replacer.Replace(string(want))
 		require.Equal(t, shown+"\n", string(appendEvent(nil, e)))

@@ -12,8 +12,8 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 )
 
-// The requests are sent to one member in order, and the responses are those of etcd 3.4.23. The index
-// starts at 2 because the member has already been added and published.
+// The requests are sent to one member in order, and the responses are those of etcd 3.4.23. The first write gets
+// index 3, because the member has already used two writes to store its peer URLs and its attributes.
 func TestKeysConversation(t *testing.T) {
 	m := newTestMember(t)
 	for _, c := range []struct {
@@ -134,11 +134,12 @@ func TestTimeToLiveAtItsBounds(t *testing.T) {
 	require.Zero(t, expiration(now, 4))
 }
 
-// The request in the log must be the one that etcd 3.4 would propose, because etcd 3.4 members may apply it.
+// The request in the log must be the one that etcd 3.4 would propose, because etcd 3.4 members may apply it. The
+// field m.last holds the latest proposal. Clients' keys are stored under /1, and the method QGET is a quorum read.
 func TestProposedRequestsMatchEtcd34(t *testing.T) {
 	m := newTestMember(t)
 	yes, no := true, false
-	m.ask("PUT", "/v2/keys/a/../b//c%2Fd", "") // redirected
+	m.ask("PUT", "/v2/keys/a/../b//c%2Fd", "") // This path is redirected, so nothing is proposed.
 	require.Equal(t, pb.Request{}, m.last)
 	m.ask("PUT", "/v2/keys/a%2Fb", "value=v&prevExist=false&dir=false&sorted=1")
 	require.Equal(t, pb.Request{Method: "PUT", Path: "/1/a/b", Val: "v", PrevExist: &no, Sorted: true}, m.last)
@@ -158,8 +159,9 @@ func TestAFailedProposalReturnsStatus500(t *testing.T) {
 	require.Equal(t, `{"errorCode":300,"message":"Raft Internal Error","cause":"etcdserver: request timed out","index":0}`+"\n", got.body)
 }
 
-// A client must not write a key whose path contains /0/members/ID/attributes, because every member would take
-// its value as the attributes of the member with that ID. If there is no such member (b2 here), etcd 3.4 panics.
+// A client must not write a key whose path contains /0/members/ID/attributes anywhere, because every member would
+// take its value as the attributes of the member with that ID. If there is no such member, etcd 3.4 panics. Here
+// a1 is a member, and b2 is not.
 func TestKeysOfMembersAreReserved(t *testing.T) {
 	m := newTestMember(t)
 	for _, id := range []string{"a1", "b2"} {

@@ -31,6 +31,8 @@ func TestMembers(t *testing.T) {
 	expect(m.ask("GET", "/v2/members", ""), 200, `{"members":[`+self+"]}\n")
 	expect(m.ask("GET", "/v2/members/leader", ""), 200, self+"\n")
 	expect(m.ask("GET", "/v2/machines", ""), 200, "http://127.0.0.1:2379")
+
+	// Member a1 exists, but the v2 API has no request to get a single member by its ID.
 	expect(m.ask("GET", "/v2/members/a1", ""), 404, `{"message":"Not found"}`)
 
 	added := m.askJSON("POST", "/v2/members", `{"peerURLs":["http://127.0.0.1:5"]}`)

@@ -67,12 +67,13 @@ func (m *testMember) put(key string) {
 	require.Less(m.t, m.ask("PUT", "/v2/keys"+key, "value=v").status, 300)
 }
 
-// An ordinary watch ends after one event, whereas a watch with stream=true continues. With waitIndex, a watch
-// can also return an event from the past.
+// An ordinary watch ends after one event, whereas a watch with stream=true continues. With waitIndex, a watch can
+// also return an event from the past. The method next returns "end" when the response has ended.
 func TestWatch(t *testing.T) {
 	m := newTestMember(t)
 	at, _ := m.serve()
 
+	// A new member is at index 2, so the three puts get the indexes 3, 4 and 5.
 	once := watch(t, at, "/a", "")
 	require.Equal(t, "2", once.response.Header.Get("X-Etcd-Index"),
 		"the headers must arrive immediately, with the current index")
@@ -97,6 +98,7 @@ func TestWatch(t *testing.T) {
 }
 
 // The store remembers the last 1,000 events. These puts have the indexes 3 to 1003, so event 3 has been dropped.
+// In the error, [4/3] gives the oldest index that is left and the requested one.
 func TestAWatchOfRemovedHistoryIsRefused(t *testing.T) {
 	m := newTestMember(t)
 	for range 1001 {
@@ -128,6 +130,8 @@ func TestWatchersAreRemoved(t *testing.T) {
 	http.DefaultClient.CloseIdleConnections()
 }
 
+// Stopping the server must end the response of a streaming watch, which next reports as "end", and must remove the
+// watcher.
 func TestWatchesEndWithTheServer(t *testing.T) {
 	m := newTestMember(t)
 	at, stop := m.serve()
@@ -149,6 +153,8 @@ func TestAnEventIsEncodedOnce(t *testing.T) {
 		first := known.of(e)
 		require.Contains(t, string(first), fmt.Sprintf(`"value":"%d","modifiedIndex"`, i),
 			"each event has its own JSON")
+
+		// A watcher that starts at a past index gets a copy of the event, which must find the same cached bytes.
 		again := *e
 		require.Same(t, &first[0], &known.of(&again)[0], "a copy of the event, as for a past index, must share it")
 	}

@@ -68,9 +68,9 @@ var (
 	}
 )
 
-// A put costs 256 bytes plus its key and value, and a lease costs 64 bytes. The last column is the cost as etcd
-// 3.4 computes it, which ignores nested puts and the values that puts keep. Only the key "big" is already
-// stored.
+// A put costs 256 bytes plus its key and value, and a lease costs 64 bytes. Of two branches, the more expensive
+// one counts. The last column is the cost as etcd 3.4 computes it, which ignores nested puts, and also the stored
+// value that a put with IgnoreValue writes again. Only the key "big" is already stored.
 func TestTheCostOfARequest(t *testing.T) {
 	stored := func(key []byte) int64 { return map[string]int64{"big": 1000}[string(key)] }
 	for _, c := range []struct {
@@ -101,9 +101,9 @@ func TestTheCostOfARequest(t *testing.T) {
 	require.Equal(t, int64(256+3), Cost(ofPut(keepValue("big")), nil), "without a function to look up the stored value")
 }
 
-// A request is refused if it would bring the database exactly to the quota. The numbers were recorded from
-// etcd 3.4.23: the file has 20,480 bytes, a put of the key "a" costs 257 bytes plus the value, and the
-// quota is 20,747 bytes.
+// A request is refused if it would bring the database exactly to the quota. The numbers were recorded from etcd
+// 3.4.23: the file has 20,480 bytes, a put of the key "a" costs 257 bytes plus the value, and the quota is 20,747
+// bytes. A value of 9 bytes therefore fits, and one of 10 bytes does not.
 func TestARequestThatExactlyFillsTheQuotaIsRefused(t *testing.T) {
 	q := New(quiet, 20_480+257+10, func() int64 { return 20_480 }, nil)
 	for name, available := range map[string]func(*pb.InternalRaftRequest) bool{

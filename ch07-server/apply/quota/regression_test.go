@@ -62,8 +62,8 @@ func (s *store) apply(t require.TestingT, r *pb.InternalRaftRequest) (written in
 	return written
 }
 
-// TestRegression_Q1_CostIsAtLeastWhatIsWritten executes random transactions, including nested ones, on a
-// real store. Their puts must never write more bytes than Cost has charged for.
+// Regression Q1: the puts of a transaction must never write more bytes than Cost has charged for. The test executes
+// random transactions, including nested ones, on a real store.
 func TestRegression_Q1_CostIsAtLeastWhatIsWritten(t *testing.T) {
 	s := newStore(t, filepath.Join(t.TempDir(), "db"))
 	defer s.close(t)
@@ -122,7 +122,9 @@ func genOps(t *rapid.T, keys *keyring, depth int) (ops []*pb.RequestOp) {
 	return ops
 }
 
-// A nested put bypasses the quota in etcd 3.4.23, as often as the client likes. Our server refuses to propose it.
+// In etcd 3.4.23, a put in a nested transaction costs nothing, so it bypasses the quota. Our server refuses to
+// propose such a put if it does not fit: here 200 bytes are left, and a put costs at least 256. Once the entry is
+// in the log, though, all members must treat it alike, so it costs nothing when it is applied.
 func TestRegression_Q1_NestedPutsCannotPassAFullQuota(t *testing.T) {
 	q := New(quiet, 1<<20, func() int64 { return 1<<20 - 200 }, nil)
 	nested := ofTxn(then(txnOp(then(putOp(put("k", "v"))))))
@@ -131,8 +133,9 @@ func TestRegression_Q1_NestedPutsCannotPassAFullQuota(t *testing.T) {
 	require.Zero(t, ApplyCost(nested), "the alarm must not block the entry, as in 3.4")
 }
 
-// TestRegression_Q2_RequestsWithoutCostAreNeverRefused checks which requests are allowed when the quota is
-// exceeded and when the alarm is active. The results are the same as in etcd 3.4.23.
+// Regression Q2: when the quota is exceeded, reads, deletions, compactions and the other freeRequests are still
+// allowed, but puts and lease grants (spendingRequests) are not. The same holds during a NOSPACE alarm, which
+// refuses a request only if its ApplyCost is positive. etcd 3.4.23 behaves in the same way.
 func TestRegression_Q2_RequestsWithoutCostAreNeverRefused(t *testing.T) {
 	q := New(quiet, 1, func() int64 { return 1 << 40 }, nil)
 	for name, r := range freeRequests {

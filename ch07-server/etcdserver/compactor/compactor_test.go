@@ -92,7 +92,9 @@ func scenario(t *testing.T, policy Policy, rev func(time.Duration) int64, fn fun
 	})
 }
 
-// TestTheExampleInThePackageComment checks the table in the package comment.
+// The table, from the package comment, maps minutes to revisions. The compactor samples the revision every six
+// minutes. At 1h it compacts at the first sample, and at 2h at the newest sample that is more than an hour old,
+// which is from minute 54.
 func TestTheExampleInThePackageComment(t *testing.T) {
 	table := map[time.Duration]int64{0: 1, 6: 20, 12: 35, 54: 170, 60: 200, 66: 210, 120: 400}
 	rev := func(age time.Duration) (rev int64) {
@@ -108,8 +110,9 @@ func TestTheExampleInThePackageComment(t *testing.T) {
 	})
 }
 
-// Each expected string is the time of a compaction and its revision, and there is one new revision per minute.
-// After the first 24 hours, the compactor runs every hour, and uses a revision that is at least 24 hours old.
+// Each expected string is the time of a compaction and its revision. The revision starts at 1, grows by one per
+// minute, and is sampled every six minutes. After the first 24 hours, the compactor runs hourly. At 25h, the newest
+// sample that is more than 24 hours old is revision 55, from minute 54.
 func TestALongRetentionIsCompactedHourly(t *testing.T) {
 	scenario(t, Policy{Period: 24 * time.Hour}, perMinute, func(t *testing.T, c *cluster, _ *Compactor) {
 		require.Empty(t, c.after(24*time.Hour-1), "nothing may be compacted before the retention period has passed")
@@ -118,13 +121,14 @@ func TestALongRetentionIsCompactedHourly(t *testing.T) {
 	})
 }
 
-// A compaction keeps at least the retention period's worth of history, and not much more.
+// A compaction keeps at least the retention period's worth of history, and not much more. The revision grows by one
+// per millisecond, so the revision of a compaction shows how much history it left.
 func TestHistoryIsKeptForAtLeastTheRetention(t *testing.T) {
 	retentions := []time.Duration{
 		2 * time.Second, time.Minute, 50 * time.Minute, time.Hour, 61 * time.Minute, 90 * time.Minute, 24 * time.Hour,
 	}
 	for _, retention := range retentions {
-		step := min(retention, time.Hour) / 10
+		step := min(retention, time.Hour) / 10 // the time between two samples of the revision
 		perMilli := func(age time.Duration) int64 { return 1 + age.Milliseconds() }
 		scenario(t, Policy{Period: retention}, perMilli, func(t *testing.T, c *cluster, _ *Compactor) {
 			compactions := c.after(retention * 5)
@@ -146,8 +150,9 @@ func TestHistoryIsKeptForAtLeastTheRetention(t *testing.T) {
 	}
 }
 
-// A failed compaction is retried at the next sample of the revision, six minutes later, instead of after an
-// hour. Each expected string is the time of an attempt and its revision.
+// A failed compaction is retried at the next sample of the revision, six minutes later, instead of after an hour.
+// Each expected string is the time of an attempt and its revision. An attempt uses the newest sample that is more
+// than ten hours old, or else the first sample. At 10h12m, that is revision 7, from minute 6.
 func TestAFailedCompactionIsTriedAgainSoon(t *testing.T) {
 	scenario(t, Policy{Period: 10 * time.Hour}, perMinute, func(t *testing.T, c *cluster, _ *Compactor) {
 		c.fails(errors.New("etcdserver: no leader"))
@@ -158,8 +163,9 @@ func TestAFailedCompactionIsTriedAgainSoon(t *testing.T) {
 	})
 }
 
-// ErrCompacted means that someone else has done the work, so the compactor must not retry as it does after a
-// failure. Writes stop after an hour, at revision 61, and at most one more compaction may follow in 40 minutes.
+// ErrCompacted means that someone else has done the work, so the compactor must not retry. Writes stop after an
+// hour, at revision 61. A compactor that kept retrying every five or six minutes would make several more attempts
+// in the next 40 minutes.
 func TestAlreadyCompactedCountsAsSuccess(t *testing.T) {
 	errs := map[string]error{"unwrapped": mvcc.ErrCompacted, "wrapped": fmt.Errorf("at entry 7: %w", mvcc.ErrCompacted)}
 	for name, err := range errs {
@@ -179,8 +185,9 @@ func TestAlreadyCompactedCountsAsSuccess(t *testing.T) {
 	}
 }
 
-// The same revision is never compacted twice. Revision 2 appears just after hour 10, so hour 12 is the first
-// hourly check at which it is older than the retention period.
+// The same revision is never compacted twice. Revision 2 appears just after hour 10, so hour 12 is the first hourly
+// check at which it is older than the retention period. Each expected string is the time of a compaction and its
+// revision.
 func TestAnIdleClusterIsCompactedOnce(t *testing.T) {
 	idle := func(time.Duration) int64 { return 1 }
 	scenario(t, Policy{Period: time.Hour}, idle, func(t *testing.T, c *cluster, _ *Compactor) {
@@ -191,8 +198,9 @@ func TestAnIdleClusterIsCompactedOnce(t *testing.T) {
 }
 
 // The server pauses the compactor on a follower, and resumes it on a leader. A new leader compacts at its next
-// sample, within six minutes, using the revisions that it recorded as a follower. This behavior was observed in
-// a cluster of three etcd 3.4.23 members.
+// sample, within six minutes, using the revisions that it recorded as a follower. This behavior was observed in a
+// cluster of three etcd 3.4.23 members. Each expected string is the time of a compaction and its revision. The
+// revision is that of 66 minutes earlier: 241 at 4h, and 331 at 5h30m.
 func TestNewLeaderCompactsImmediately(t *testing.T) {
 	scenario(t, Policy{Period: time.Hour}, perMinute, func(t *testing.T, c *cluster, k *Compactor) {
 		k.Pause()
@@ -227,6 +235,8 @@ func TestRevisionModeCompactsEveryFiveMinutes(t *testing.T) {
 	})
 }
 
+// The first compaction, at 1h and revision 1, blocks until its context is canceled. If Stop did not cancel it, Stop
+// would never return. Calling Stop again is harmless.
 func TestStopCancelsACompactionInProgress(t *testing.T) {
 	scenario(t, Policy{Period: time.Hour}, perMinute, func(t *testing.T, c *cluster, k *Compactor) {
 		c.respondWith(func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() })
@@ -267,7 +277,8 @@ func TestACompactorWithoutAPolicyDoesNothing(t *testing.T) {
 }
 
 // With a retention period of one nanosecond, etcd 3.4.23 compacts in a tight loop. Ours waits 10 ms between
-// compactions. The revision in this test grows by one every nanosecond.
+// compactions, and uses the revision from the start of that wait. The revision here starts at 1 and grows by one
+// every nanosecond, so it is 10000001 after 10 ms.
 func TestATinyRetentionDoesNotSpin(t *testing.T) {
 	everyTime := func(age time.Duration) int64 { return 1 + int64(age) }
 	scenario(t, Policy{Period: time.Nanosecond}, everyTime, func(t *testing.T, c *cluster, _ *Compactor) {

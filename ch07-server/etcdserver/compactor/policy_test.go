@@ -25,17 +25,21 @@ func TestPolicies(t *testing.T) {
 		{"off", "revision", "0s", Policy{}, ""},
 		{"nothing given", "periodic", "", Policy{}, ""},
 		{"no mode, nothing to do", "", "0", Policy{}, ""},
-		{"no mode", "", "1h", Policy{}, "needs an auto-compaction-mode"}, // off, or fails to start
+		// Without a mode, etcd either never compacts or fails to start.
+		{"no mode", "", "1h", Policy{}, "needs an auto-compaction-mode"},
 		{"no mode", "", "1", Policy{}, "needs an auto-compaction-mode"},
 		{"an unknown mode", "weekly", "1", Policy{}, `unknown auto-compaction-mode "weekly"`},
 		{"an unknown mode, off", "weekly", "0", Policy{}, `unknown auto-compaction-mode "weekly"`},
 		{"not a number", "periodic", "x", Policy{}, `invalid duration "x"`},
 		{"a negative number", "periodic", "-1", Policy{}, "missing unit"},
 		{"a negative number", "revision", "-5", Policy{}, "missing unit"},
-		{"a negative duration", "periodic", "-1h", Policy{}, "negative"},              // compacts without a pause
-		{"a duration as a number", "revision", "1h", Policy{}, "number of revisions"}, // keeps 3,600,000,000,000
+		// etcd accepts this, and compacts in a tight loop.
+		{"a negative duration", "periodic", "-1h", Policy{}, "negative"},
+		// etcd converts the hour to nanoseconds, and keeps 3,600,000,000,000 revisions.
+		{"a duration as a number", "revision", "1h", Policy{}, "number of revisions"},
 		{"as many hours as fit", "periodic", "2562047", Policy{Period: 2562047 * time.Hour}, ""},
-		{"more hours than fit", "periodic", "2562048", Policy{}, "maximum is 2562047"}, // compacts without a pause
+		// This overflows a time.Duration. etcd accepts it, and compacts in a tight loop.
+		{"more hours than fit", "periodic", "2562048", Policy{}, "maximum is 2562047"},
 		{"more than an int64", "periodic", "99999999999999999999999", Policy{}, "invalid duration"},
 	} {
 		got, err := ParsePolicy(c.mode, c.retention)

@@ -86,8 +86,8 @@ func TestOnlyADifferenceThatLastsRaisesAnAlarm(t *testing.T) {
 	}
 }
 
-// HashHere(0) must return the store's current hash, which is the variable same. It must not return the hash (77)
-// that was saved by a compaction at revision 0.
+// The fake store always reports the hash named "same". HashHere(0) must return that current hash, and not the one
+// (77) that was saved by a compaction at revision 0.
 func TestRevisionZeroIsTheCurrentRevisionEvenAfterACompactionAtZero(t *testing.T) {
 	c := &Checker{KV: ownStore{}}
 	c.compactions.add(peerhttp.Hash{Sum: 77, Revision: 0, CompactRevision: -1})

@@ -63,10 +63,12 @@ func (s ownStore) Range(interval.Interval, mvcc.RangeOptions) (mvcc.RangeResult,
 	return mvcc.RangeResult{Count: s.keys}, nil
 }
 
-// Member m1, whose hash is the variable same, compares it with the successive hashes that m2 and m3 report. Each
-// row says whether m1 may start, and whether it first waits in order to ask again. If both peers agree on
-// another hash, m1 gives up immediately, unless its store has no keys, in which case their hash may be
-// temporary.
+// Member m1 compares its hash with the successive hashes that m2 and m3 report. The hash "same" equals that of m1,
+// "other" and "third" differ from it, and "compacted" cannot be compared, so it leaves an earlier difference
+// standing. Each row says whether m1 may start, and whether it first waits in order to ask again.
+//
+// If both peers agree on another hash, m1 gives up immediately, unless its store has no keys. That is because etcd
+// 3.4 reports a temporary hash while it compacts a store in which every key is deleted.
 func TestTheInitialCheck(t *testing.T) {
 	type hashes = []peerhttp.Hash
 	for _, row := range []struct {

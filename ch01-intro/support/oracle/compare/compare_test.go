@@ -99,6 +99,7 @@ func TestPermissionsAreCheckedInHistories(t *testing.T) {
 	executed, refused := 0, 0
 	for seed := range uint64(30) {
 		w := newModelTarget()
+		// This hook sees the outcome of every request. Here it only counts them.
 		w.refuse = func(_ any, err error) error {
 			switch {
 			case errors.Is(err, model.ErrPermissionDenied):

@@ -21,6 +21,6 @@ func TestAddressesAreFreeAndDiffer(t *testing.T) {
 
 func TestAPortIsNotChosenAgainBeforeItsServerListens(t *testing.T) {
 	chosen := Free(t)
-	next.Add(-1) // pretend that another process has reached the same port
+	next.Add(-1) // Rewind the port counter, as if another process had reached the same port.
 	require.NotEqual(t, chosen, Free(t))
 }

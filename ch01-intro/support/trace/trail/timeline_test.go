@@ -28,6 +28,7 @@ func hopsOf(texts string) (hops []hop.Hop) {
 func TestTheLeaderDoesNotWaitForTheSlowerFollower(t *testing.T) {
 	hops := hopsOf(`client:sent m2:saving m2:replicated m3:received m1:received m2:saved m3:saved
 		m3:acknowledged m2:committed m1:saved m1:acknowledged client:returned`)
+	// The cluster has 3 members, and none of them is untraced.
 	f := NewTimeline(hops, 3, nil, lang.English)
 	require.Equal(t, []row{
 		{"client", "", "has the response", "8.2.3a"},

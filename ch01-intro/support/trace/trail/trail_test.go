@@ -42,8 +42,9 @@ var recorded = []hop.Hop{
 
 func at(ms int) time.Time { return time.UnixMilli(int64(ms)) }
 
-// Each layer knows a call by a different ID. The client uses the call number, the server the request ID,
-// the log the term and index, and a watcher the revision. Follow must connect all of them.
+// Each layer knows a call by a different ID. The client uses the call number, the server the request ID, the log
+// the term and index, and a watcher the revision. Follow must connect all of them. The variable recorded mixes
+// the hops of two concurrent writes, and the test follows the one with call number 7.
 func TestACallIsFollowedByAllItsIDs(t *testing.T) {
 	var steps []string
 	for _, h := range Follow(recorded, 7) {
@@ -53,7 +54,7 @@ func TestACallIsFollowedByAllItsIDs(t *testing.T) {
 		"m1 accepted", "m1 proposed", "m1 appended", "m1 replicated", "m2 received", "m3 received", "m2 saved",
 		"m1 stored", "m1 applied", "client returned",
 	}, steps)
-	// Call 8 is the other client's write, and there is no call 9.
+	// The other write, call 8, was only proposed, appended, stored and applied. There is no call 9.
 	require.Len(t, Follow(recorded, 8), 4)
 	require.Empty(t, Follow(recorded, 9))
 }
