@@ -76,6 +76,8 @@ func TestAutoSyncRunsUntilItFails(t *testing.T) {
 		// From now on, the cluster responds with status 503.
 		c.members = ""
 		require.ErrorIs(t, client.AutoSync(t.Context(), time.Second), ErrClusterUnavailable)
+
+		// The interval must be positive.
 		require.ErrorContains(t, client.AutoSync(t.Context(), 0), "interval")
 	})
 }

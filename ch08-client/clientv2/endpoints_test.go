@@ -15,6 +15,8 @@ func requirePinned(t *testing.T, raw ...string) *pinnedEndpoints {
 	return &pinnedEndpoints{endpoints: endpoints}
 }
 
+// The client first tries the endpoint that responded last, and then the others in circular order. If that first
+// endpoint fails, the next one takes its place.
 func TestOrderOfEndpoints(t *testing.T) {
 	p := requirePinned(t, "a:1", "b:1", "c:1")
 	order := func() []string { return endpointStrings(p.order()) }

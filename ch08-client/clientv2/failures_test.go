@@ -89,8 +89,9 @@ func soon(t *testing.T) context.Context {
 	return ctx
 }
 
-// The first member fails in each of the ways that the table in doc.go lists, and the second is healthy.
-// A read is always retried on the second member, but a write only if it cannot have taken effect.
+// The first member fails in each of the ways that the table in doc.go lists, and the second is healthy. A read is
+// always retried on the second member, but a write only if it cannot have taken effect. That is so only in the
+// last row, because a member that redirects a write has not executed it.
 func TestOnlyReadsAreRetriedOnTheNextMember(t *testing.T) {
 	for _, row := range []struct {
 		name         string
@@ -311,6 +312,8 @@ type oldTransport struct{ err error }
 func (o oldTransport) RoundTrip(*http.Request) (*http.Response, error) { return nil, o.err }
 func (oldTransport) CancelRequest(*http.Request)                       {}
 
+// This transport does not use net/http, so the client cannot tell whether a failed write was sent. It must assume
+// that it was, and not try the second endpoint.
 func TestAWriteOverAnUnknownTransportIsNotRetried(t *testing.T) {
 	c := open(t, Config{Transport: oldTransport{errors.New("broken")}}, "a:1", "b:1")
 	_, err := NewKeysAPI(c).Set(soon(t), "k", "v", nil)

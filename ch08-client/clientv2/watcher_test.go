@@ -15,8 +15,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The connection breaks before the first event arrives. The watch has to resume at the index at which it
-// began, because otherwise it would miss the changes that are made before it reconnects.
+// The connection breaks before the first event arrives. The watch has to resume at the index at which it began,
+// because otherwise it would miss the changes that are made before it reconnects. The first request has waitIndex
+// 0, which means "from now on". The member responds that its index is 7, so the second request must ask for 8.
 func TestAWatchResumesWhereItBegan(t *testing.T) {
 	asked := make(chan string, 10)
 	first := true

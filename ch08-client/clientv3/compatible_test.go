@@ -68,8 +68,8 @@ func TestATransactionCanBeCommittedTwice(t *testing.T) {
 	require.Equal(t, first.Header.Revision+1, must(txn.Commit()).Header.Revision)
 }
 
-// The client itself rejects an unknown sort target and an invalid peer URL. No server is listening, so a call
-// that tried to send its request would time out instead.
+// The client itself rejects an unknown sort target and an invalid peer URL, because either would crash etcd
+// 3.4. No server is listening, so a call that tried to send its request would time out instead.
 func TestRequestsThatWouldCrashAnOldServerAreNotSent(t *testing.T) {
 	client := connect(t, clientv3.Config{Endpoints: []string{loopback.Free(t)}})
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
@@ -86,6 +86,8 @@ func TestRenewingAMissingLeaseReturnsAResponseToo(t *testing.T) {
 	require.Zero(t, r.TTL)
 }
 
+// After Close, Watch and KeepAlive return closed channels, so that a loop over them ends. A second Close
+// returns context.Canceled, and Get fails with an error that IsConnCanceled recognizes.
 func TestAClosedClientReturnsClosedChannels(t *testing.T) {
 	client := connect(t, clientv3.Config{})
 	require.NoError(t, client.Close())
@@ -144,6 +146,7 @@ func TestDialOptionsSeeTheAddressAndTheValuesOfTheContext(t *testing.T) {
 	require.Equal(t, "blue", <-tenants)
 }
 
+// The server rejects a negative start revision with the same error as a compacted one.
 func TestARejectedWatchDoesNotCountAsCreated(t *testing.T) {
 	client := connect(t, clientv3.Config{})
 	r := <-client.Watch(t.Context(), "a", clientv3.WithRev(-1), clientv3.WithCreatedNotify())
@@ -161,7 +164,7 @@ func TestNewMakesCallsOnlyIfTheConfigAsksForThem(t *testing.T) {
 	cfg := clientv3.Config{Endpoints: nowhere, RejectOldCluster: true, DialTimeout: 20 * time.Millisecond}
 	_, err := clientv3.New(cfg)
 	require.Equal(t, context.DeadlineExceeded, err)
-	connect(t, clientv3.Config{RejectOldCluster: true})
+	connect(t, clientv3.Config{RejectOldCluster: true}) // Without endpoints, connect starts a server.
 }
 
 // Changing the password invalidates the client's token. The next call signs in again with the old password, and
@@ -245,12 +248,15 @@ func TestASessionWhoseContextIsDoneLeavesItsLeaseToExpire(t *testing.T) {
 	require.Positive(t, must(client.TimeToLive(t.Context(), session.Lease())).TTL)
 }
 
+// A handle from ResumeElection can do the work of the original. Proclaim and Resign each write one revision,
+// which Header must then report.
 func TestAResumedElectionKnowsItsLeaderAndItsLatestHeader(t *testing.T) {
 	session := must(concurrency.NewSession(connect(t, clientv3.Config{})))
 	first := concurrency.NewElection(session, "election")
 	require.Empty(t, first.Key())
 	require.NoError(t, first.Campaign(t.Context(), "a"))
 
+	// etcd's package requires the trailing slash here, so ours has to accept it.
 	resumed := concurrency.ResumeElection(session, "election/", first.Key(), first.Rev())
 	require.Equal(t, first.Key(), string(must(resumed.Leader(t.Context())).Kvs[0].Key))
 	require.NoError(t, resumed.Proclaim(t.Context(), "b"))

@@ -34,8 +34,10 @@ func (s *fakeStream) Recv() (*int, error) {
 	}
 }
 
-// Five attempts are made to open a stream. The third and the fifth get a response and then break, and
-// the others are refused. The test checks the callbacks and the pauses between attempts (C1 to C4).
+// Five attempts are made to open a stream. The third and the fifth get a response and then break, and the
+// others are refused. The client pauses only after two failures with no response in between, and a stream that
+// breaks counts as a failure. So it pauses before the third and the fifth attempt. C1 to C4 are invariants in
+// connections.go.
 func TestAStreamThatEndsIsReplaced(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		refused := errors.New("refused")

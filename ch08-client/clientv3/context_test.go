@@ -15,6 +15,7 @@ type uncomparable struct {
 	_ func()
 }
 
+// The client must not compare contexts with ==, which panics for a type such as uncomparable.
 func TestKeepAliveAcceptsAnyContext(t *testing.T) {
 	client := v3rpctest.Client(t, v3rpctest.Start(t))
 	lease, err := client.Grant(t.Context(), 60)

@@ -19,10 +19,11 @@ func requireAdvance(t *testing.T, r *renewals, at float64, due, overdue []LeaseI
 	require.Equal(t, overdue, gotOverdue, "overdue at %v s; %s", at, why)
 }
 
-// TestRenewalsOverTime follows lease 7, whose TTL is nine seconds. Its only response arrives at 1 s, so the
-// client gives up on it at 11 s, after the TTL and giveUpDelay. K1 and K2 are invariants in keepalive_core.go.
+// TestRenewalsOverTime follows lease 7, whose TTL is 9 s. Its only response arrives at 1 s, so the client gives
+// up on it at 11 s, after the TTL and a giveUpDelay of 1 s. The arguments of requireAdvance are the time in
+// seconds, the leases to renew, and the leases to abandon. K1 and K2 are invariants in keepalive_core.go.
 func TestRenewalsOverTime(t *testing.T) {
-	r, lease := newRenewals(6*time.Second), []LeaseID{7}
+	r, lease := newRenewals(6*time.Second), []LeaseID{7} // 6 s is the timeout for a first response.
 	r.add(7, second(0))
 	requireAdvance(t, r, 0, lease, nil, "K1: a new lease is renewed immediately")
 	requireAdvance(t, r, 0.9, nil, nil, "K1: a request is not repeated on the same stream")
@@ -35,16 +36,17 @@ func TestRenewalsOverTime(t *testing.T) {
 	requireAdvance(t, r, 4, lease, nil, "K1: a third of the TTL has passed")
 	require.Equal(t, lease, r.unanswered(), "K1: a new stream has to repeat the request")
 
-	r.answered(8, 9, second(9))
+	r.answered(8, 9, second(9)) // This response is for lease 8.
 	requireAdvance(t, r, 10.9, nil, nil, "K2: the TTL and the delay have not passed yet")
 	requireAdvance(t, r, 11, nil, lease, "K2: a response for another lease does not help")
 	_, ok := r.wakeAt()
 	require.False(t, ok)
 }
 
-// A lease that has never had a response is abandoned once the member has been silent for 6 s (invariant K3 in
-// keepalive_core.go). The member's last response, at 5 s, says that lease 1 is gone, so leases 2 and 3 are
-// abandoned at 11 s. Adding lease 2 a second time does not postpone that.
+// A lease that has never had a response is abandoned once the member has been silent for 6 s. The member's last
+// response, at 5 s, says that lease 1 is gone, so leases 2 and 3 are abandoned at 11 s. The arguments of
+// requireAdvance are the time in seconds, the leases to renew, and the leases to abandon. K1 and K3 are
+// invariants in keepalive_core.go.
 func TestALeaseWithoutResponsesIsAbandoned(t *testing.T) {
 	r := newRenewals(6 * time.Second)
 	for _, id := range []LeaseID{3, 2, 1} {
@@ -52,7 +54,7 @@ func TestALeaseWithoutResponsesIsAbandoned(t *testing.T) {
 	}
 	requireAdvance(t, r, 0, []LeaseID{1, 2, 3}, nil, "K1: new leases are renewed immediately")
 	r.answered(1, 0, second(5))
-	r.add(2, second(8))
+	r.add(2, second(8)) // A second reader calls KeepAlive for lease 2.
 	requireAdvance(t, r, 10.9, nil, nil, "K3: the member has answered at 5 s")
 	requireAdvance(t, r, 11, nil, []LeaseID{2, 3}, "K3: a second reader does not extend the time")
 }

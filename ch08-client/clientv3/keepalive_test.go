@@ -60,8 +60,9 @@ func clientOf(t *testing.T, lessor *slowLessor) *Client {
 	})
 }
 
-// The member needs 15 s to renew all leases once, which is longer than the 6 s that the client waits for a first
-// response. The client must not give up on any lease, because the member keeps responding for the others.
+// The member needs 15 s to renew all leases once, which is longer than the 6 s that the client waits for a
+// first response. The client must not give up on any lease, because the member keeps responding for the others.
+// K1 and K3 are invariants in keepalive_core.go.
 func TestManyLeasesAreKeptAlive(t *testing.T) {
 	leases := 300
 	if testenv.All() {
@@ -76,7 +77,7 @@ func TestManyLeasesAreKeptAlive(t *testing.T) {
 			channels[i], err = c.KeepAlive(t.Context(), LeaseID(i+1))
 			require.NoError(t, err)
 		}
-		for round := range 4 { // Four rounds take longer than the TTL.
+		for round := range 4 { // Four rounds take longer than the TTL of 60 s.
 			for i, responses := range channels {
 				require.NotNil(t, <-responses, "K3: the channel of lease %d was closed in round %d", i+1, round)
 			}
@@ -85,6 +86,8 @@ func TestManyLeasesAreKeptAlive(t *testing.T) {
 	})
 }
 
+// By default, the client waits 6 s for a first response (see newKeeper, and invariant K3 in keepalive_core.go).
+// This member would take an hour, so the client closes the channel.
 func TestLeasesAreAbandonedWhenTheMemberIsSilent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		start := time.Now()

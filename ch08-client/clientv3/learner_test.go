@@ -36,8 +36,8 @@ func TestCallsThatALearnerRejectsGoToTheNextEndpoint(t *testing.T) {
 			_, err = alone.Put(ctx, "a", "1")
 			require.ErrorIs(t, err, rpctypes.ErrNotSupportedForLearner, "there is no other endpoint to try")
 
-			// The endpoints are used in turn, and a call ends at the voter. So after the first
-			// put, each call goes to the learner first.
+			// The client alternates between the endpoints, and the last attempt of each call goes to the voter.
+			// So every call after the first put tries the learner first.
 			client := c.client("voter:2379", "learner:2379")
 			_, err = client.Put(ctx, "a", "1")
 			require.NoError(t, err, reported)

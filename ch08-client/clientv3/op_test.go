@@ -8,6 +8,8 @@ import (
 	"pgregory.net/rapid"
 )
 
+// The end of a prefix is the first key after all the keys that have the prefix. If there is no such key, the
+// end is "\x00" (noEnd), which means that the range has no upper bound.
 func TestPrefixEnd(t *testing.T) {
 	for _, c := range []struct{ prefix, end, why string }{
 		{"a", "b", "the next byte"},
@@ -30,6 +32,8 @@ func TestPrefixEnd(t *testing.T) {
 	})
 }
 
+// The server rejects an empty key, so the range starts at "\x00", the smallest valid key. The range end noEnd
+// means that there is no upper bound.
 func TestAnEmptyPrefixSelectsAllKeys(t *testing.T) {
 	for _, o := range []OpOption{WithPrefix(), WithFromKey()} {
 		op := OpGet("", o)
@@ -78,6 +82,7 @@ func TestIsWrite(t *testing.T) {
 	require.True(t, OpTxn(nil, []Op{read}, []Op{OpTxn(nil, nil, []Op{OpDelete("b")})}).IsWrite())
 }
 
+// Each expected endpoint has the network, the address, and whether the scheme calls for TLS.
 func TestParseEndpoint(t *testing.T) {
 	for in, want := range map[string]endpoint{
 		"127.0.0.1:2379":         {"tcp", "127.0.0.1:2379", false},

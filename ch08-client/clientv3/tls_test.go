@@ -298,8 +298,8 @@ func writePEM(t *testing.T, path, kind string, der []byte) {
 	require.NoError(t, os.WriteFile(path, pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}), 0o600))
 }
 
-// As in etcd's client, the scheme of the endpoints decides whether TLS is used. Without a scheme,
-// Config.TLS decides.
+// As in etcd's client, endpoints that all begin with http:// mean no TLS, even if Config.TLS is set. Leading
+// spaces are ignored. Otherwise the client uses TLS if Config.TLS is set or an endpoint begins with https://.
 func TestWhenTheClientUsesTLS(t *testing.T) {
 	for _, c := range []struct {
 		endpoints []string

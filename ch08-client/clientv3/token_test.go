@@ -27,10 +27,12 @@ func TestErrorsOfRefusedWatches(t *testing.T) {
 		retried bool
 	}{
 		{&pb.WatchResponse{Created: true}, nil, false},
+		// Only a response with both Created and Canceled is a refusal.
 		{&pb.WatchResponse{Canceled: true, CancelReason: "rpc error: code = Unauthenticated desc = etcdserver: invalid auth token"}, nil, false},
 		{&pb.WatchResponse{Created: true, Canceled: true, CancelReason: "rpc error: code = Unauthenticated desc = etcdserver: invalid auth token"}, rpctypes.ErrInvalidAuthToken, true},
 		{&pb.WatchResponse{Created: true, Canceled: true, CancelReason: "rpc error: code = InvalidArgument desc = etcdserver: revision of auth store is old"}, rpctypes.ErrAuthOldRevision, true},
 		{&pb.WatchResponse{Created: true, Canceled: true, CancelReason: "rpc error: code = PermissionDenied desc = etcdserver: permission denied"}, rpctypes.ErrPermissionDenied, false},
+		// This reason is not a gRPC status, so createError ignores it.
 		{&pb.WatchResponse{Created: true, Canceled: true, CancelReason: "mvcc: watcher range is empty"}, nil, false},
 	} {
 		err := createError(row.r)

@@ -152,7 +152,9 @@ func hangUp(l net.Listener) {
 }
 
 // gRPC reconnects soon after a failure. A call that times out during the new attempt reports the earlier
-// failure, unless the new attempt has already made more progress.
+// failure, unless the new attempt has already made more progress. The steps are, in order, StepResolve,
+// StepConnect, StepTLS and StepHTTP2. The method failed takes the step that was in progress, followed by the
+// step to blame.
 func TestAFailureIsReportedUntilAnAttemptGetsFurther(t *testing.T) {
 	r := newAttempts()
 	says := func() string { return r.describe([]string{"m1", "never tried"})[0].Error() }
@@ -185,9 +187,11 @@ func TestFirstBytesRevealWhyAConnectionFailed(t *testing.T) {
 		step   Step
 		reason error
 	}{
+		// An HTTP/2 server begins with a SETTINGS frame, so this connection works.
 		{"settings", "\x00\x00\x06\x04", nil, false, StepCall, nil},
 		{"HTTP/1", "HTTP/1.1 400 Bad Request", nil, false, StepHTTP2, ErrNotHTTP2},
 		{"a TLS alert", "\x15\x03\x01", nil, false, StepTLS, ErrWantsTLS},
+		// A server that hangs up on plain text probably expects TLS.
 		{"it closes the connection", "", io.EOF, false, StepHTTP2, ErrWantsTLS},
 		{"it closes the connection after the handshake", "", broken, true, StepTLS, ErrRefused},
 		{"gRPC gives up", "", net.ErrClosed, true, StepHTTP2, ErrSilent},

@@ -42,7 +42,9 @@ func starts(requests []*pb.WatchRequest) (revs []int64) {
 	return revs
 }
 
-// TestWorkedExample follows the example in the doc comment of watchCore.
+// A watch from revision 5 gets events for revisions 5 and 8. Then the stream breaks, so the watch resumes at 9,
+// and a repeated event for revision 8 is dropped. The first argument of created and events is the watch ID,
+// which is 0 on the first stream and 3 on the second. The other arguments are revisions.
 func TestWorkedExample(t *testing.T) {
 	c := newWatchCore()
 	w := newWatchState(OpWatch("k", WithRev(5)))
@@ -64,6 +66,8 @@ func TestWorkedExample(t *testing.T) {
 	require.Equal(t, []int64{9}, revisions(reports[0].response))
 }
 
+// A start revision of 0 means "from now on". Once the server has confirmed the watch at revision 41, the watch
+// must resume at 42, or it would miss the events that occur while the stream is broken.
 func TestAWatchFromNowOnResumesWhereItWasCreated(t *testing.T) {
 	c := newWatchCore()
 	c.add(newWatchState(OpWatch("k")))
@@ -77,6 +81,7 @@ func TestAWatchFromNowOnResumesWhereItWasCreated(t *testing.T) {
 
 // A progress notification for one watch moves the revision at which that watch resumes. A notification for all
 // watches is reported to each, but moves none. So the first watch still resumes at 5, and the second after 25.
+// The first argument of created and events is the watch ID, and the second is a revision.
 func TestProgressMovesTheResumePointOfItsWatchOnly(t *testing.T) {
 	c := newWatchCore()
 	c.add(newWatchState(OpWatch("a", WithRev(5))))
@@ -87,7 +92,7 @@ func TestProgressMovesTheResumePointOfItsWatchOnly(t *testing.T) {
 	reports, _ := c.receive(&pb.WatchResponse{WatchId: 1, Header: header(20)})
 	require.Len(t, reports, 1)
 	require.True(t, reports[0].response.IsProgressNotify())
-	// The ID -1 marks a progress notification for all watches (regression W1).
+	// The ID -1 marks a progress notification for all watches (see W1 in final/REGRESSIONS.md).
 	reports, _ = c.receive(&pb.WatchResponse{WatchId: -1, Header: header(30)})
 	require.Len(t, reports, 2)
 	reports, _ = c.receive(events(1, 21))
@@ -97,6 +102,9 @@ func TestProgressMovesTheResumePointOfItsWatchOnly(t *testing.T) {
 	require.Equal(t, []int64{5, 26}, starts(c.requests()))
 }
 
+// Revision 6 has two events, and the first arrives in a fragment. The stream breaks before the rest arrives, so
+// the client drops the fragment and resumes at 5. On the new stream, it joins the fragment with the rest. The
+// first argument of created and events is the watch ID, and the others are revisions.
 func TestFragmentsAreJoinedAndDroppedWhenTheStreamBreaks(t *testing.T) {
 	c := newWatchCore()
 	c.add(newWatchState(OpWatch("k", WithRev(5), WithFragment())))
@@ -135,6 +143,8 @@ func TestRefusedCreationsAreMatchedByOrder(t *testing.T) {
 	require.Same(t, d, reports[0].to)
 }
 
+// The caller cancels a watch before the server has confirmed it with the ID 7. The client then sends the
+// cancellation, and reports nothing to the caller. The second argument of created and events is a revision.
 func TestAWatchCanceledEarlyIsCanceledOnceItIsCreated(t *testing.T) {
 	c := newWatchCore()
 	w := newWatchState(OpWatch("k"))
@@ -147,11 +157,13 @@ func TestAWatchCanceledEarlyIsCanceledOnceItIsCreated(t *testing.T) {
 	reports, send = c.receive(events(7, 2))
 	require.Empty(t, reports)
 	require.Empty(t, send, "the cancellation is not sent twice")
-	c.receive(&pb.WatchResponse{WatchId: 7, Canceled: true})
+	c.receive(&pb.WatchResponse{WatchId: 7, Canceled: true}) // The client now forgets the ID 7.
 	_, send = c.receive(events(7, 3))
 	require.Len(t, send, 1, "an unknown watch is canceled")
 }
 
+// The server cancels a watch from revision 2, because it has compacted up to revision 5. The client reports the
+// error and nothing after it (invariant 5 of watchCore), and does not recreate the watch on a new stream.
 func TestCompactionEndsAWatch(t *testing.T) {
 	c := newWatchCore()
 	c.add(newWatchState(OpWatch("k", WithRev(2))))
@@ -167,8 +179,8 @@ func TestCompactionEndsAWatch(t *testing.T) {
 }
 
 // TestRandomHistoriesDeliverEachEventOnce lets a member send the events of a random history in random pieces,
-// repeat old events, and break the stream at any point. The caller must see every event once and in
-// order (invariants 1 to 3).
+// repeat old events, and break the stream at any point. The caller must see every event once and in order
+// (invariants 1 to 3 of watchCore).
 func TestRandomHistoriesDeliverEachEventOnce(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		perRevision := rapid.SliceOfN(rapid.IntRange(0, 3), 1, 30).Draw(t, "events of each revision")

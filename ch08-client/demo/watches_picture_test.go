@@ -12,8 +12,10 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// The picture has one band for each watch request. The first stream delivers revision 2 and loses revision 3,
-// which the second stream then delivers. The event at the start of each band must match what the scene prints.
+// The scene resumes a watch after its stream breaks. Its picture draws each stream as a band, with the fate of
+// each revision: the first stream delivers revision 2 and loses revision 3, which the second stream then
+// delivers. The changes at the start revisions of the two bands must be exactly the events that the scene
+// prints.
 func TestThePictureShowsTheEventsThatTheCallerGets(t *testing.T) {
 	var printed strings.Builder
 	var picture lang.Picture

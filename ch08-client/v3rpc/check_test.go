@@ -90,7 +90,10 @@ func TestCheckPutAndDelete(t *testing.T) {
 	require.NoError(t, checkDeleteRequest(&pb.DeleteRangeRequest{Key: k, RangeEnd: []byte("a")}))
 }
 
-// The expected errors are those that etcd 3.4.23 returns, except in the rows marked "stricter".
+// The expected errors are those that etcd 3.4.23 returns, except in the rows marked "stricter". Those rows
+// write a key twice in a way that etcd 3.4.23 misses. The arguments of del are a key and a range end: "" means
+// that key alone, and "\x00" means no upper bound. The limit is 128 operations, and a nested transaction gets
+// what its parent has not used.
 func TestCheckTxn(t *testing.T) {
 	tooMany, dup, noKey := rpctypes.ErrGRPCTooManyOps, rpctypes.ErrGRPCDuplicateKey, rpctypes.ErrGRPCEmptyKey
 	emptyCompare := []*pb.Compare{{}}
@@ -167,9 +170,9 @@ func TestCheckTxn(t *testing.T) {
 	}
 }
 
-// A delete whose range end is "\x00" extends to the end of the key space. A put of a later key in the
-// same transaction would therefore write that key twice in one revision. etcd 3.4 accepts such a
-// transaction.
+// A delete whose range end is "\x00" extends to the end of the key space. A put of a later key in the same
+// transaction would therefore write that key twice in one revision. etcd 3.4 accepts such a transaction. See S9
+// in final/REGRESSIONS.md.
 func TestRegression_S9_DeleteWithoutEndCoversPut(t *testing.T) {
 	for _, ops := range [][]*pb.RequestOp{
 		then(del("a", "\x00"), put("b")),

@@ -17,7 +17,9 @@ import (
 // The tests in this file run in virtual time, where computing takes no time at all. The duration of a
 // call therefore shows exactly how many round trips between the members it needs.
 
-// A stream renews its leases one after another, so a renewal must not wait for other members.
+// A stream renews its leases one after another, so a renewal must not wait for other members. With a round trip
+// of 20 ms between members, 600 such renewals would take 12 s, which is longer than the TTL. See A7 in
+// final/REGRESSIONS.md.
 func TestRegression_A7_OneStreamKeepsHundredsOfLeasesAlive(t *testing.T) {
 	const leases, ttl = 600, 10
 	inCluster(t, 20*time.Millisecond, 0, func(t *testing.T, c *cluster) {
@@ -95,6 +97,8 @@ var timedCalls = []timedCall{
 	}},
 }
 
+// The table timedCalls lists how many round trips between members etcd needs for each call. Only those round
+// trips take virtual time, so the duration of a call shows how many it made.
 func TestCallsNeedNoMoreRoundTripsThanInEtcd(t *testing.T) {
 	const roundTrip = 70 * time.Millisecond // the calls overlap with the heartbeats in every possible way
 	inCluster(t, roundTrip, 0, func(t *testing.T, c *cluster) {
@@ -110,12 +114,12 @@ func TestCallsNeedNoMoreRoundTripsThanInEtcd(t *testing.T) {
 	})
 }
 
-// A member can reject these two calls from its own state. If it asked the other members first, virtual time
-// would pass.
+// A member can reject a serializable read without permission, and a put with an expired token, from its own
+// state. The members are 50 ms apart, so virtual time would pass if it asked the others first.
 func TestAMemberRejectsWhatItCanWithoutAskingTheOthers(t *testing.T) {
 	inCluster(t, 50*time.Millisecond, 0, func(t *testing.T, c *cluster) {
 		a := newAccounts(t, c)
-		a.add("al")
+		a.add("al") // This user has no permissions.
 		al := with(t.Context(), a.signIn("al"))
 		time.Sleep(time.Second)
 		kv := stub.NewKVClient(c.leader())

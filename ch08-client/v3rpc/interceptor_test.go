@@ -98,8 +98,8 @@ func TestInterceptorAdmitsCalls(t *testing.T) {
 	}
 }
 
-// On a learner, the interceptor admits only Status and Range. The handler of Range then rejects a
-// linearizable read.
+// Of the unary methods, a learner admits only Status and Range. It also serves the Snapshot stream. The handler
+// of Range rejects a linearizable read, so that only serializable reads succeed.
 func TestLearnerServesStatusAndSerializableRange(t *testing.T) {
 	learner := &member{leader: 1, learner: true}
 	g := newTestInterceptor(learner)
@@ -192,6 +192,7 @@ func TestErrorsBecomeStatuses(t *testing.T) {
 		{mvcc.ErrCompacted, codes.OutOfRange, "etcdserver: mvcc: required revision has been compacted"},
 		{fmt.Errorf("range: %w", mvcc.ErrFutureRev), codes.OutOfRange, "etcdserver: mvcc: required revision is a future revision"},
 		{etcdserver.ErrRequestTooLarge, codes.InvalidArgument, "etcdserver: request is too large"},
+		// Every etcd since 3.3 uses the code Unknown for this error.
 		{etcdserver.ErrTooManyRequests, codes.Unknown, "etcdserver: too many requests"},
 		{etcdserver.ErrKeyNotFound, codes.InvalidArgument, "etcdserver: key not found"},
 		{etcdserver.ErrLeaseNotFound, codes.NotFound, "etcdserver: requested lease not found"},

@@ -21,6 +21,7 @@ func TestLeases(t *testing.T) {
 	grant := func(id, ttl int64) (*pb.LeaseGrantResponse, error) {
 		return leases.LeaseGrant(t.Context(), &pb.LeaseGrantRequest{ID: id, TTL: ttl})
 	}
+	// The test server has these IDs and this term. Its store is empty, and so at revision 1.
 	header := &pb.ResponseHeader{ClusterId: 2, MemberId: 1, Revision: 1, RaftTerm: 3}
 
 	granted, err := grant(77, 100)
@@ -30,7 +31,7 @@ func TestLeases(t *testing.T) {
 	require.EqualError(t, err, rpctypes.ErrGRPCLeaseExist.Error())
 	_, err = grant(78, lease.MaxTTL+1)
 	require.EqualError(t, err, rpctypes.ErrGRPCLeaseTTLTooLarge.Error())
-	granted, err = grant(-5, 0)
+	granted, err = grant(-5, 0) // A negative ID is valid. The minimum TTL is 2 s.
 	require.NoError(t, err)
 	require.EqualValues(t, 2, granted.TTL, "a TTL is raised to the minimum")
 
@@ -43,7 +44,7 @@ func TestLeases(t *testing.T) {
 
 	all, err := leases.LeaseLeases(t.Context(), &pb.LeaseLeasesRequest{})
 	require.NoError(t, err)
-	require.Len(t, all.Leases, 2)
+	require.Len(t, all.Leases, 2) // the leases 77 and -5
 
 	_, err = leases.LeaseRevoke(t.Context(), &pb.LeaseRevokeRequest{ID: 77})
 	require.NoError(t, err)
@@ -51,8 +52,8 @@ func TestLeases(t *testing.T) {
 	require.EqualError(t, err, rpctypes.ErrGRPCLeaseNotFound.Error())
 }
 
-// One stream can renew many leases. If a lease does not exist, the response has a TTL of 0 and the
-// stream stays open.
+// One stream can renew many leases. If a lease does not exist, the response has a TTL of 0 and the stream stays
+// open. The expected header has the fixed IDs and term of the test server, and the revision of an empty store.
 func TestKeepAlive(t *testing.T) {
 	b := newTestServer(t, nil)
 	leases := stub.NewLeaseClient(b.dial())
@@ -74,7 +75,8 @@ func TestKeepAlive(t *testing.T) {
 	require.Equal(t, io.EOF, err)
 }
 
-// Once a client has revoked a lease, a renewal of that lease must return a TTL of 0 (regression L2).
+// Once a client has revoked a lease, a renewal of that lease must return a TTL of 0 (see L2 in
+// final/REGRESSIONS.md).
 func TestRegression_L2_NoRenewalOfARevokedLease(t *testing.T) {
 	b := newTestServer(t, nil)
 	leases := stub.NewLeaseClient(b.dial())

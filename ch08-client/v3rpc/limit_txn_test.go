@@ -105,11 +105,13 @@ func TestTooManyOperationsAreRefusedBeforeDecoding(t *testing.T) {
 		request   []byte
 		want      error
 	}{
+		// The innermost transaction is empty, so 129 levels contain 128 operations.
 		{"as deep as the limit of operations", 128, nested(129), nil},
 		{"one level more", 128, nested(130), rpctypes.ErrGRPCTooManyOps},
 		{"very deep", 128, deep, rpctypes.ErrGRPCTooManyOps},
 		// The two bytes encode one empty comparison.
 		{"very wide", 128, bytes.Repeat([]byte{0x0a, 0}, 1_000_000), rpctypes.ErrGRPCTooManyOps},
+		// No client could decode a response with more than 5000 levels (txnDepthLimit).
 		{"as deep as the limit for responses", 1_000_000, nested(5000), nil},
 		{"one level more than that", 1_000_000, nested(5001), rpctypes.ErrGRPCTooManyOps},
 		{"very deep, many operations allowed", 1_000_000, deep, rpctypes.ErrGRPCTooManyOps},

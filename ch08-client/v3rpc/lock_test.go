@@ -30,7 +30,7 @@ func grantLeases(t *testing.T, conn *grpc.ClientConn, ids ...int64) {
 
 // A client's Lock call fails at a follower that is cut off, and the client then gets the lock from the leader
 // with the same lease. When the follower reconnects, it must not clean up after the failed call by deleting the
-// client's key, or a rival could take the lock too.
+// client's key, or a rival could take the lock too. See L9 in final/REGRESSIONS.md.
 func TestRegression_L9_AFailedLockCallDoesNotReleaseALaterOne(t *testing.T) {
 	const previous, holder, rival = 1, 2, 3 // the leases of three clients
 	for name, cutAfter := range map[string]time.Duration{
@@ -38,7 +38,7 @@ func TestRegression_L9_AFailedLockCallDoesNotReleaseALaterOne(t *testing.T) {
 		"the member is cut off while the call waits": 10 * time.Second,
 	} {
 		t.Run(name, func(t *testing.T) {
-			inCluster(t, 0, 0, func(t *testing.T, c *cluster) {
+			inCluster(t, 0, 0, func(t *testing.T, c *cluster) { // Nothing is delayed, so c.late is just a follower.
 				leader, follower := c.leader(), c.members[c.late].Cfg.Name
 				grantLeases(t, leader, previous, holder, rival)
 				previousKey, err := lockWithin(time.Second, leader, previous)
@@ -69,7 +69,7 @@ func TestRegression_L9_AFailedLockCallDoesNotReleaseALaterOne(t *testing.T) {
 // A member that is cut off must fail a Lock call with a timeout instead of waiting forever, so that the client
 // can try another member.
 func TestALockCallFailsAtAMemberWithoutAMajority(t *testing.T) {
-	inCluster(t, 0, 0, func(t *testing.T, c *cluster) {
+	inCluster(t, 0, 0, func(t *testing.T, c *cluster) { // Nothing is delayed, so c.late is just a follower.
 		grantLeases(t, c.leader(), 1)
 		c.network.Cut(c.members[c.late].Cfg.Name)
 

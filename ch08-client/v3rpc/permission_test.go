@@ -54,6 +54,7 @@ func (h testAccounts) MayRead(ctx context.Context, keys interval.Interval) error
 }
 
 // A user who may read one key must not receive events for the keys after it, however the range end is written.
+// Here the user al may read only "a". See A1 in final/REGRESSIONS.md.
 func TestRegression_A1_PermissionIsCheckedForTheWatchedInterval(t *testing.T) {
 	b := newTestServer(t, func(_ *testServer, ws *watchServer) {
 		ws.authorizer = testAccounts{readable: interval.Point([]byte("a"))}
@@ -74,7 +75,7 @@ func TestRegression_A1_PermissionIsCheckedForTheWatchedInterval(t *testing.T) {
 		require.Equal(t, denied, format(c.recv()), "%v", wider)
 	}
 	id, _ := c.create(&pb.WatchCreateRequest{Key: []byte("a")})
-	b.put("1", "b")
+	b.put("1", "b") // The first argument is the value, and the others are keys.
 	b.put("2", "a", "c")
 	require.Equal(t, fmt.Sprintf("id=%d rev=3 PUT a@3", id), format(c.recv()),
 		"the stream continues with this key only")
@@ -91,6 +92,8 @@ func TestRegression_A1_PermissionIsCheckedForTheWatchedInterval(t *testing.T) {
 }
 
 // The test defines one method for each rule about who may call it, and calls each with four different tokens.
+// The user al is an ordinary user. A method without a rule must cause a panic. A3 in final/REGRESSIONS.md
+// describes the bug that this test guards against.
 func TestEachKindOfCallerIsChecked(t *testing.T) {
 	g := newInterceptor(&member{leader: 1}, testAccounts{}, newStreamEnds(&member{leader: 1}, nil, nil, 0))
 	g.mayCall = map[string]caller{
@@ -138,7 +141,7 @@ func TestEachKindOfCallerIsChecked(t *testing.T) {
 }
 
 // The token of a call comes from the metadata key "token" or, if that is absent, from "authorization". The
-// arguments of the helper are pairs of metadata keys and values.
+// arguments of the helper are pairs of metadata keys and values. The label A3 refers to final/REGRESSIONS.md.
 func TestCredentialsOfACall(t *testing.T) {
 	token := func(with ...string) string { return auth.CredentialsFrom(withCredentials(callContext(with...))).Token }
 	require.Equal(t, "", token())
@@ -148,7 +151,9 @@ func TestCredentialsOfACall(t *testing.T) {
 	require.Equal(t, "", auth.CredentialsFrom(withCredentials(context.Background())).Token)
 }
 
-// Any caller that the interceptor admits may list the alarms, but the handler lets only root change them.
+// Any caller that the interceptor admits may list the alarms, but the handler lets only root change them. The
+// user al is an ordinary user, and etcd reports a missing token as InvalidArgument. A3 in final/REGRESSIONS.md
+// describes the bug that this test guards against.
 func TestOnlyRootChangesAlarms(t *testing.T) {
 	alarms := alarmRecorder{}
 	b := newTestServer(t, nil)
@@ -198,6 +203,7 @@ func TestEveryMethodHasARule(t *testing.T) {
 		require.Contains(t, mayCall, method)
 	}
 	for method := range mayCall {
+		// The rules that begin with /grpc are for gRPC's health service, which is not listed above.
 		require.True(t, served[method] || len(method) > 5 && method[:5] == "/grpc", "%s: no such method", method)
 	}
 }

@@ -76,8 +76,9 @@ func isRefusal(err error) bool {
 	return false
 }
 
-// etcd 3.4 applies most of these entries without checking their user, so the member has to check the
-// caller before it proposes them.
+// The log entries of the calls in unnamedCalls have no user name, or one that etcd 3.4 does not check. The
+// member must therefore check the caller before it proposes them. It must refuse every call once the user is
+// deleted, and the calls that need root (d.root) as soon as the user has lost that role.
 func TestCallsWithoutAUserNameAreRefusedAfterARevocation(t *testing.T) {
 	inLateCluster(t, func(t *testing.T, c *cluster) {
 		a := newAccounts(t, c)
@@ -100,7 +101,8 @@ func TestCallsWithoutAUserNameAreRefusedAfterARevocation(t *testing.T) {
 	})
 }
 
-// Changes to users and to members are judged by the current roles, even on a member that is late.
+// The late member is a follower that hears of every change 300 ms after the others. It must still use the
+// caller's current roles to decide whether the caller may add a user or a member.
 func TestALateMemberJudgesAdministratorsByTheirCurrentRoles(t *testing.T) {
 	inLateCluster(t, func(t *testing.T, c *cluster) {
 		a := newAccounts(t, c)
@@ -120,8 +122,8 @@ func TestALateMemberJudgesAdministratorsByTheirCurrentRoles(t *testing.T) {
 	})
 }
 
-// Once authentication is enabled, a client without a user can no longer use keys, or change users or
-// members. That is true even on a member that has not heard of the change yet.
+// Once authentication is enabled, a client without a user can no longer use keys, or change users or members.
+// That is true even on the late member, a follower that hears of every change 300 ms after the others.
 func TestEnablingAuthenticationTakesEffectOnEveryMember(t *testing.T) {
 	calls := map[string]func(context.Context, *grpc.ClientConn) error{}
 	for _, d := range unnamedCalls[:3] { // the calls that change users and members
@@ -131,7 +133,7 @@ func TestEnablingAuthenticationTakesEffectOnEveryMember(t *testing.T) {
 		calls[u.name] = func(ctx context.Context, c *grpc.ClientConn) error { return u.do(ctx, c, 0) }
 	}
 	inLateCluster(t, func(t *testing.T, c *cluster) {
-		root := with(t.Context(), newAccounts(t, c).root)
+		root := with(t.Context(), newAccounts(t, c).root) // newAccounts enables authentication.
 		answers := make(chan string)
 		// Make the calls concurrently, so that they all arrive before the member learns of the change.
 		for name, call := range calls {
@@ -155,7 +157,7 @@ func TestEnablingAuthenticationTakesEffectOnEveryMember(t *testing.T) {
 // The first two are what an operator asks during an outage, so they must not wait for a majority.
 func TestClusterStatusRequiresAUser(t *testing.T) {
 	inLateCluster(t, func(t *testing.T, c *cluster) {
-		a := newAccounts(t, c)
+		a := newAccounts(t, c) // This enables authentication. a.keys is a connection to one member.
 		a.add("al")
 		al := with(t.Context(), a.signIn("al"))
 		maintenance := stub.NewMaintenanceClient(a.keys)
@@ -194,7 +196,7 @@ func TestClusterStatusRequiresAUser(t *testing.T) {
 func TestAnAlarmDoesNotAffectOtherChecks(t *testing.T) {
 	inCluster(t, 0, 0, func(t *testing.T, c *cluster) {
 		a := newAccounts(t, c)
-		a.add("al")
+		a.add("al") // This user has no permissions.
 		al := with(t.Context(), a.signIn("al"))
 		kv := stub.NewKVClient(a.keys)
 		alarm := func(action pb.AlarmRequest_AlarmAction, kind pb.AlarmType) {
@@ -216,7 +218,7 @@ func TestAnAlarmDoesNotAffectOtherChecks(t *testing.T) {
 // Only the leader can tell that the learner is not ready. That error therefore shows that the follower forwarded
 // the promotion, and that the leader accepted the caller.
 func TestAFollowerForwardsAPromotionWhileAuthenticationIsEnabled(t *testing.T) {
-	inCluster(t, 0, 0, func(t *testing.T, c *cluster) {
+	inCluster(t, 0, 0, func(t *testing.T, c *cluster) { // Nothing is delayed, so c.late is just a follower.
 		root := newAccounts(t, c).ctx()
 		follower := stub.NewClusterClient(c.conns[c.late])
 		added, err := follower.MemberAdd(root, &pb.MemberAddRequest{PeerURLs: []string{"http://x:1"}, IsLearner: true})
@@ -227,6 +229,8 @@ func TestAFollowerForwardsAPromotionWhileAuthenticationIsEnabled(t *testing.T) {
 	})
 }
 
+// The late member is a follower that hears of every change 300 ms after the others. Its list must still have
+// the three original members and the learner that was just added.
 func TestALinearizableMemberListIncludesTheLatestChange(t *testing.T) {
 	inLateCluster(t, func(t *testing.T, c *cluster) {
 		learner := &pb.MemberAddRequest{PeerURLs: []string{"http://x:1"}, IsLearner: true}
@@ -243,7 +247,7 @@ func TestALinearizableMemberListIncludesTheLatestChange(t *testing.T) {
 // A client may still send an old token when it signs in, or after authentication was switched off.
 func TestAnOldTokenIsIgnoredWhereNoneIsNeeded(t *testing.T) {
 	inLateCluster(t, func(t *testing.T, c *cluster) {
-		a := newAccounts(t, c)
+		a := newAccounts(t, c) // This enables authentication. a.keys is a connection to one member.
 		old := with(t.Context(), "expired.1")
 		_, err := a.users.Authenticate(old, &pb.AuthenticateRequest{Name: "root", Password: "root"})
 		require.NoError(t, err)
@@ -261,11 +265,12 @@ func TestStreamsEndWhenTheirPermissionIsRevoked(t *testing.T) {
 	inLateCluster(t, func(t *testing.T, c *cluster) {
 		a := newAccounts(t, c)
 		a.add("al")
+		// Let the role r read and write the prefixes s0/ and s1/. The second argument is the range end.
 		a.permit("s0/", "s00")
 		a.permit("s1/", "s10")
 		a.grant("al", "r")
 		ctx, late := with(t.Context(), a.signIn("al")), c.conns[c.late]
-		a.put("s0/leased", 7)
+		a.put("s0/leased", 7) // The key is attached to lease 7, so renewing that lease needs permission.
 		a.put("s0/leader/1", 0)
 		time.Sleep(time.Second) // the late member has applied all this
 
@@ -339,7 +344,7 @@ func TestStreamsFromBeforeAuthenticationContinue(t *testing.T) {
 		require.NoError(t, watch.Send(request))
 		require.Contains(t, next(), "created")
 
-		a := newAccounts(t, c)
+		a := newAccounts(t, c) // This enables authentication.
 		a.put("e/1", 0)
 		require.Contains(t, next(), "PUT e/1")
 		_, err = observed.Recv()

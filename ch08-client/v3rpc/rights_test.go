@@ -141,9 +141,9 @@ func renewOnce(ctx context.Context, c *grpc.ClientConn, i int) error {
 	return err
 }
 
-// A write or a linearizable read obeys every change of permissions that was acknowledged before it
-// began, even on a member that is late. As in etcd, the other calls obey a change as soon as their
-// member has applied it. The calls are sequential, so each has exactly one correct result.
+// A write or a linearizable read obeys every change of permissions that was acknowledged before it began, even on
+// a follower whose messages are delayed. As in etcd, any other call obeys a change once its member has applied
+// that change. The random calls are sequential, so each has exactly one correct result, which useRights checks.
 func TestPermissionsAreLinearizable(t *testing.T) {
 	for seed := *rightsSeed; seed < *rightsSeed+uint64(*rightsSeeds); seed++ {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {

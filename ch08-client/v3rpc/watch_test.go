@@ -24,8 +24,10 @@ type step struct {
 	want    []string
 }
 
-// The expected responses were recorded from etcd 3.4.23, after six puts of a (revisions 2 to 7), one put
-// of b (revision 8) and a compaction at revision 4. A comment marks the row in which our server differs.
+// Each step is a request and the expected responses, in which "PUT a@6 was@5" is a put at revision 6 whose
+// previous value is from revision 5. The responses were recorded from etcd 3.4.23, after six puts of a (revisions
+// 2 to 7), one put of b (revision 8) and a compaction at revision 4. Comments mark the rows in which our server
+// differs. W3 and W7 are bugs in final/REGRESSIONS.md.
 func TestWatchConversations(t *testing.T) {
 	a, compacted := []byte("a"), "id=0 rev=0 canceled compact=4"
 	watch := func(r *pb.WatchCreateRequest) *pb.WatchRequest {
@@ -45,6 +47,7 @@ func TestWatchConversations(t *testing.T) {
 			{watch(&pb.WatchCreateRequest{StartRevision: 1}), []string{"id=0 rev=8 created", compacted}},
 			{cancel(0), nil}, // etcd 3.4 confirms the cancellation a second time.
 			{watch(&pb.WatchCreateRequest{}), []string{"id=1 rev=8 created"}}}},
+		// Like etcd 3.4.38 and later, our server refuses a negative revision immediately.
 		{"W7: from revision -1", []step{{watch(&pb.WatchCreateRequest{StartRevision: -1}),
 			[]string{"id=-1 rev=8 created canceled reason: etcdserver: mvcc: required revision has been compacted"}}}},
 		{"from an old revision", []step{{watch(&pb.WatchCreateRequest{StartRevision: 5}),
@@ -121,14 +124,17 @@ func (b *testServer) converse(steps []step) {
 	require.EqualValues(b.t, 999, id)
 }
 
-// etcd 3.4.23 accepts a watcher with a negative start revision but never sends it an event. Like 3.4.38
-// and later, our server refuses it.
+// etcd 3.4.23 accepts a watcher with a negative start revision but never sends it an event (W7 in
+// final/REGRESSIONS.md). Like 3.4.38 and later, our server refuses the watcher and reports the revision as
+// compacted.
 func TestRegression_W7_NegativeStartBeforeAnyCompaction(t *testing.T) {
 	b := newTestServer(t, nil)
 	b.converse([]step{{create(&pb.WatchCreateRequest{Key: []byte("a"), StartRevision: -1}),
 		[]string{"id=-1 rev=1 created canceled reason: etcdserver: mvcc: required revision has been compacted"}}})
 }
 
+// The first three puts create revisions 2 to 4, and the watcher must get only the last of them. This is bug W3 in
+// final/REGRESSIONS.md.
 func TestRegression_W3_AFutureWatchGetsNoEarlierEvents(t *testing.T) {
 	b := newTestServer(t, nil)
 	c := b.watch(t.Context())
@@ -145,13 +151,14 @@ func TestAWatcherReceivesNewEvents(t *testing.T) {
 	b := newTestServer(t, nil)
 	c := b.watch(t.Context())
 	c.create(&pb.WatchCreateRequest{Key: []byte("a"), RangeEnd: []byte("c"), PrevKv: true})
-	b.put("1", "a", "b", "c")
+	b.put("1", "a", "b", "c") // Three keys get the value 1. The key c is outside the range.
 	require.Equal(t, "id=0 rev=2 PUT a@2 PUT b@2", format(c.recv()))
 	b.delete("b")
-	require.Equal(t, "id=0 rev=3 DELETE b@3 was@2", format(c.recv()))
+	require.Equal(t, "id=0 rev=3 DELETE b@3 was@2", format(c.recv())) // The previous value is from revision 2.
 }
 
-// A progress notification at revision r promises that all events up to r have been sent (regression W1).
+// A progress notification at revision r promises that all events up to r have been sent (W1 in
+// final/REGRESSIONS.md). requireGuarantees fails if such an event follows the notification.
 func TestRegression_W1_ProgressComesAfterTheEvents(t *testing.T) {
 	b := newTestServer(t, nil)
 	c := b.watch(t.Context())
@@ -161,6 +168,7 @@ func TestRegression_W1_ProgressComesAfterTheEvents(t *testing.T) {
 		b.put("", "a")
 		c.send(progress())
 	}
+	// Read until a progress notification, which is a response without events, covers the last put.
 	for len(stream) == 0 || stream[len(stream)-1].Revision < rev+50 || len(stream[len(stream)-1].Events) > 0 {
 		r := c.recv()
 		stream = append(stream, mvcctest.Response{WatchID: r.WatchId, Revision: r.Header.Revision, Events: r.Events})
@@ -168,6 +176,8 @@ func TestRegression_W1_ProgressComesAfterTheEvents(t *testing.T) {
 	b.requireGuarantees(mvcctest.Watch{Key: []byte("a"), StartRev: rev + 1, Through: rev + 50}, stream)
 }
 
+// The first three watchers get the IDs 0, 1 and 2. A notification has only a watcher's ID and the revision of the
+// store, which stays at 1.
 func TestProgressNotifyGoesToIdleWatchersThatRequestedIt(t *testing.T) {
 	b := newTestServer(t, func(_ *testServer, s *watchServer) { s.progressInterval = 5 * time.Millisecond })
 	c := b.watch(t.Context())
@@ -179,6 +189,7 @@ func TestProgressNotifyGoesToIdleWatchersThatRequestedIt(t *testing.T) {
 	for range 3 {
 		require.Equal(t, "id=2 rev=1", format(c.recv()))
 	}
+	// The notifications for watcher 2 end with its cancellation, and a new watcher gets its own.
 	c.send(cancel(2))
 	for r := c.recv(); !r.Canceled; r = c.recv() {
 		require.EqualValues(t, 2, r.WatchId)
@@ -188,7 +199,7 @@ func TestProgressNotifyGoesToIdleWatchersThatRequestedIt(t *testing.T) {
 }
 
 // The events of a transaction that do not fit into one response are sent in consecutive fragments.
-// Joining the fragments restores the whole transaction (regression W8).
+// Joining the fragments restores the whole transaction (W8 in final/REGRESSIONS.md).
 func TestRegression_W8_FragmentsStayTogether(t *testing.T) {
 	const limit = 10_000
 	b := newTestServer(t, func(_ *testServer, s *watchServer) { s.fragmentBytes = limit })
@@ -233,6 +244,7 @@ func TestRegression_W8_FragmentsStayTogether(t *testing.T) {
 		}, stream)
 	}
 	require.Greater(t, parts[0], parts[1], "with previous values there is more to send")
+	// Watcher 2 gets at most one response for each of the four transactions.
 	require.LessOrEqual(t, parts[2], 4, "without the option there are no fragments")
 }
 
@@ -269,7 +281,7 @@ func TestWatchResponseEncodesLikeTheGeneratedMessage(t *testing.T) {
 	b.put("one", "a", "b")
 	b.delete("a")
 	<-w.Chan()
-	events := w.Take()[0].Events[1:]
+	events := w.Take()[0].Events[1:] // The put of b has no previous value, and the delete of a has one.
 	require.Len(t, events, 2)
 	header := func(rev int64, term uint64) *pb.ResponseHeader {
 		return &pb.ResponseHeader{ClusterId: 1 << 63, MemberId: 2, Revision: rev, RaftTerm: term}
@@ -380,6 +392,8 @@ func backlogOf(b *testServer, c *client, n int) {
 	c.recv()
 }
 
+// backlogOf leaves a 1 MiB event waiting for each of 200 watchers on one stream. The server must confirm a new
+// watcher before it has sent all those events.
 func TestRequestsDoNotWaitForTheBacklogOfOtherWatchers(t *testing.T) {
 	const watchers = 200
 	b := newTestServer(t, nil)
@@ -387,13 +401,15 @@ func TestRequestsDoNotWaitForTheBacklogOfOtherWatchers(t *testing.T) {
 	backlogOf(b, c, watchers)
 
 	c.send(create(&pb.WatchCreateRequest{Key: []byte("b")}))
-	events := 1
+	events := 1 // backlogOf has received the first event.
 	for !c.recv().Created {
 		events++
 	}
 	require.Less(t, events, watchers, "the new watcher was confirmed only after the whole backlog")
 }
 
+// backlogOf leaves a 1 MiB event waiting for each watcher, and only a few of them fit into the connection's
+// buffers. Once the server has confirmed a cancellation, it must not send that watcher's event.
 func TestACanceledWatcherGetsNothingFromTheBacklog(t *testing.T) {
 	const watchers = 50
 	b := newTestServer(t, nil)
@@ -415,8 +431,9 @@ func TestACanceledWatcherGetsNothingFromTheBacklog(t *testing.T) {
 	c.create(&pb.WatchCreateRequest{Key: []byte("b")}) // fails if anything else arrives first
 }
 
-// The progress notification is taken from the store together with the backlog. It says nothing about a
-// watcher that is created later, so it must not follow that watcher's confirmation.
+// A progress notification is still waiting to be sent when the client creates a watcher for old revisions. The
+// server must send the notification before it confirms that watcher. Otherwise the watcher would seem to be up to
+// date before it has received its events (W1 in final/REGRESSIONS.md).
 func TestRegression_W1_ANewWatcherDoesNotOvertakeAProgressNotification(t *testing.T) {
 	b := newTestServer(t, nil)
 	sws := &serverWatchStream{

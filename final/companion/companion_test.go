@@ -178,7 +178,7 @@ func TestMarkupInFilesDoesNotRun(t *testing.T) {
 		"a/bad.svg": "<svg>" + script + "</svg>",
 	})
 	source := visit(pages, "/en/a/bad.go").Body.String()
-	assert.Equal(t, 4, strings.Count(source, "&lt;script&gt;"))
+	assert.Equal(t, 4, strings.Count(source, "&lt;script&gt;")) // All four scripts in bad.go are escaped.
 	assert.True(t, utf8.ValidString(source))
 	for _, address := range []string{"/en/a/bad.md", "/en/a/bad.svg"} { // these keep their markup
 		policy := visit(pages, address).Header().Get("Content-Security-Policy")
@@ -199,6 +199,7 @@ func TestPagesExplainThatTheSourcesAreMissing(t *testing.T) {
 }
 
 func TestServeOpensAPortOrSuggestsAFreeOne(t *testing.T) {
+	// Port 0 selects any free port. lang.All[1] is Traditional Chinese, whose tag is zh-Hant.
 	first, stop, err := Serve(0, New(Options{Project: thisProject(), Language: lang.All[1]}))
 	require.NoError(t, err)
 	defer stop()

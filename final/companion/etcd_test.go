@@ -25,6 +25,9 @@ func pagesWithEtcd(t *testing.T) http.Handler {
 	return New(Options{Project: thisProject(), ShowEtcd: true})
 }
 
+// A stop is a section of a walk about one piece of our code. It cites lines of etcd in two ways: through the
+// bridge, which maps our names to etcd's declarations, and through links in its text. The stop must list each of
+// those lines, and no link to etcd 3.3.8 may still lead to GitHub.
 func TestEveryStopShowsTheDeclarationsAndLinesThatItCites(t *testing.T) {
 	pages := pagesWithEtcd(t)
 	bridge := readBridge(thisProject())
@@ -65,6 +68,8 @@ func TestEveryStopShowsTheDeclarationsAndLinesThatItCites(t *testing.T) {
 	}
 }
 
+// Text files, including Markdown and SVG, are shown as numbered lines, and their markup is not rendered. A binary
+// file is not served, and neither is a path outside the folders of etcd's releases.
 func TestOnlyTextFromEtcdsModulesIsServed(t *testing.T) {
 	pages := pagesWithEtcd(t)
 	for _, file := range []string{"v3.3.8/README.md", "v3.3.8/logos/etcd-glyph-color.svg", "v3.7.1/raft/LICENSE"} {

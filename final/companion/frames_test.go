@@ -11,8 +11,9 @@ import (
 	"insideetcd/ch01-intro/support/walk"
 )
 
-// For each cue that shows a recorded scene with a planted bug, the frame must differ from the same frame without
-// the bug. Cues with a paragraph number are skipped, because they refer to Raft scripts, which have no frames.
+// Outside the Raft simulator, a scene is a series of named frames, and a cue is a sentence of a walk that shows one
+// of them. If the cue names a planted bug, its frame must differ from the same frame without the bug. Cues for the
+// Raft simulator have a paragraph number, and are skipped.
 func TestAPlantedBugChangesThePicture(t *testing.T) {
 	c := &companion{Options: Options{Project: thisProject()}}
 	walks, err := walk.Read(c.Project, lang.English)

@@ -37,6 +37,7 @@ func TestEveryCueIsPlayed(t *testing.T) {
 	walks, err := walk.Read(c.Project, lang.English)
 	require.NoError(t, err)
 	for _, w := range walks {
+		// Every walk of chapter 2 must have a cue.
 		require.True(t, w.Chapter != "ch02-raft" || len(w.Cues) > 0, w.File())
 		for _, written := range w.Cues {
 			at := fmt.Sprint(w.File(), ":", written.Line)
@@ -52,7 +53,7 @@ func TestEveryCueIsPlayed(t *testing.T) {
 			require.Contains(t, marks(run, found.Step), withoutView, at)
 		}
 
-		// The slice is empty for a walk without cues.
+		// A walk with no cue is not rendered, and a walk with one cue is rendered only in English.
 		for _, l := range []lang.Language{lang.English, lang.Traditional}[:min(len(w.Cues), 2)] {
 			page := visit(thesePages(), "/"+l.String()+"/"+w.FileIn(l)).Body.String()
 			require.Equal(t, len(w.Cues), strings.Count(page, `<a class="cue"`),
@@ -108,6 +109,9 @@ func TestWithoutItsRuleEachWalkEndsInABrokenInvariant(t *testing.T) {
 		})
 		if w.Chapter == "ch02-raft" && at >= 0 {
 			page := visit(thesePages(), "/en/"+w.File()).Body.String()
+
+			// The page highlights the lines that the bug removes. Its JSON field "with" names the scene with the
+			// rule.
 			require.Contains(t, page, `class="now cut"`, w.File())
 			with := regexp.MustCompile(`with&#34;:&#34;([a-z][\w-]+)`).FindStringSubmatch(page)[1]
 			broken, whole := fetch(t, "scene="+w.Runs[at].Planted()), fetch(t, "scene="+with)
@@ -129,6 +133,7 @@ func TestEachKindOfRefusedVoteHasAScene(t *testing.T) {
 	}
 }
 
+// A recording from a file is marked as fixed, which means that the reader can watch it but cannot change the run.
 func TestARecordingFileOpensInThePlayground(t *testing.T) {
 	recording := fetch(t, "scene=election").Recording
 	pages := New(Options{File: &recording})
@@ -143,10 +148,14 @@ func TestEveryRuleHasCodeAndAChineseText(t *testing.T) {
 	for _, p := range places {
 		require.NotEmpty(t, chineseRules[p.Name], p.Name)
 		lines := strings.Split(p.function.Source, "\n")[p.First-p.function.FirstLine : p.Last-p.function.FirstLine+1]
+
+		// The lines shown for a rule must record that it fires, or compute the decision on a vote or a pre-vote.
 		require.Regexp(t, `fire\(Rule|= Rule|granted :=|yes :=`, strings.Join(lines, "\n"), p.Name)
 	}
 }
 
+// The test writes x=7, crashes the leader, and reads x from the new leader. The read is the second request of the
+// run, and must return 7.
 func TestBothEnginesSurviveTheCrashOfTheirLeader(t *testing.T) {
 	leads := func(n record.Node) bool { return n.Role == "leader" }
 	for _, engine := range []string{"paper", "raft"} {
@@ -162,6 +171,8 @@ func TestBothEnginesSurviveTheCrashOfTheirLeader(t *testing.T) {
 				return run.Steps[len(run.Steps)-1]
 			}
 			act("propose %d x=7")
+
+			// Replies must also appear in the later half of the recorded messages, and not only at the start.
 			isReply := func(m record.Message) bool { return m.Reply }
 			require.True(t, slices.ContainsFunc(run.Messages[len(run.Messages)/2:], isReply), query)
 			act("crash %d")
@@ -173,6 +184,8 @@ func TestBothEnginesSurviveTheCrashOfTheirLeader(t *testing.T) {
 	}
 }
 
+// The parameter "do" lists acts, which are commands that the reader adds to a run. For example, "1+crash+2" crashes
+// S2 after the first move. The error must stay short even if the query is huge.
 func TestABadRunIsRefused(t *testing.T) {
 	for query, want := range map[string]string{
 		"scene=../go.mod":                        "no scene",

@@ -47,8 +47,9 @@ func linksOf(t *testing.T, address, page, element string) (links []string) {
 	return links
 }
 
-// TestEveryWalkHasItsStopsAndTheirCode checks every seventh walk, unless the full test suite was
-// requested.
+// The page of a walk must have its standard sections, and each of its stops must have a text and the code that it
+// is about. That code replaces the excerpt in the Markdown file, which would have the class "language-go". Only
+// every seventh walk is checked, unless the full test suite was requested.
 func TestEveryWalkHasItsStopsAndTheirCode(t *testing.T) {
 	for _, l := range lang.All {
 		walks, err := walk.Read(thisProject(), l)
@@ -131,7 +132,8 @@ func idsAndLinks(t *testing.T, from, address string) (ids map[string]int, links 
 	return ids, linksOf(t, address, response.Body.String(), "html")
 }
 
-// A reader may edit a walk, and some functions are missing from the workspace of a lab.
+// A reader may edit a walk, and some functions are missing from the workspace of a lab. If a function has been
+// rewritten, the page shows all of it. If a function is gone, the page shows the walk's own excerpt.
 func TestAWalkStillRendersAfterItsFilesChange(t *testing.T) {
 	const file = "ch02-raft/book/en/2.2.md"
 	text, err := fs.ReadFile(thisProject(), file)

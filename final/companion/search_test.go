@@ -19,7 +19,7 @@ func TestTheSearchIndexHasEveryKindOfEntry(t *testing.T) {
 		{"a stop", "A majority commits", "/en/ch02-raft/book/en/2.2.md#stop4"},
 		{"an error message", "request timed out, sometimes", "/en/ch01-intro/QUESTIONS.md#a-request-fails"},
 		{"a lab", "Lab 2A", "/en/labs/2a-election/README.md"},
-		{"a word", "多數", "/en/ch01-intro/GLOSSARY.md"},
+		{"a word", "多數", "/en/ch01-intro/GLOSSARY.md"}, // The glossary lists each term in Chinese too.
 		{"a name of etcd", "raftLog.maybeCommit", "/en/ch02-raft/paper/replicate.go#L"},
 	} {
 		at := slices.IndexFunc(index, func(e entry) bool { return strings.Contains(e.Title, c.title) })

@@ -39,7 +39,7 @@ func compile(pages http.Handler, bug, fetchSite string) *httptest.ResponseRecord
 // Only a POST from the companion's own pages may start a build, and only for a bug that a level uses. The first
 // build responds with its progress, as one fraction per line. A second request must reuse the result.
 func TestALevelIsCompiledOnceAndOnlyForOurOwnPages(t *testing.T) {
-	// The name of a new folder keeps the program out of the build cache.
+	// The path of a new temporary folder makes the source unique, so that the build cache cannot have the program.
 	top, pages := smallSimulator(t, fmt.Sprintf(`println("rule", %q)`, t.TempDir()))
 	bug := game.Bugs()[0]
 	file := "/static/wasm/" + simulatorFile(bug)
@@ -52,10 +52,14 @@ func TestALevelIsCompiledOnceAndOnlyForOurOwnPages(t *testing.T) {
 	assert.Regexp(t, `^0\n(0\.\d+\n)*$`, compile(pages, bug, "same-origin").Body.String())
 	assert.Equal(t, 200, visit(pages, file).Code)
 
+	// Without its source, a second build would fail and print an error. An empty response shows that none ran.
 	require.NoError(t, os.Remove(filepath.Join(top, wasmMain)))
 	assert.Empty(t, compile(pages, bug, "same-origin").Body.String(), "a second build would have failed")
 }
 
+// The argument of smallSimulator is the body of main, in which the planted bug replaces the word "rule" with "bug".
+// The build fails in four ways: there are no sources, there is no "rule" to replace, the result does not compile,
+// and the go command is missing.
 func TestAFailedBuildSaysWhatToDo(t *testing.T) {
 	problem := func(pages http.Handler) string { return compile(pages, game.Bugs()[0], "same-origin").Body.String() }
 

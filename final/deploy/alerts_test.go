@@ -56,7 +56,8 @@ func TestEveryQueryOfTheDashboardHasData(t *testing.T) {
 	}
 }
 
-// TestAlertsFire causes each problem in a real cluster, and waits for the corresponding alert.
+// TestAlertsFire causes each problem in a real cluster, and waits for the corresponding alert. An empty cause means
+// that an earlier step has already caused the problem.
 func TestAlertsFire(t *testing.T) {
 	c := startMembers(t, "--quota-backend-bytes=4000000")
 	m1, m2, m3 := c.Member("m1"), c.Member("m2"), c.Member("m3")
@@ -90,6 +91,8 @@ func TestAlertsFire(t *testing.T) {
 	_ = slow.Wait() // it ends with m3
 	fires("EtcdNoMajority", m2.Kill)
 	fires("EtcdNoLeader", func() {})
+
+	// Without a majority, the puts of these 600 clients pile up, and then time out.
 	stop := keepPutting(t, []string{m1.ClientURL}, 600)
 	fires("EtcdOverloaded", func() {})
 	fires("EtcdProposalsFail", func() {})

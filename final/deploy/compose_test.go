@@ -32,7 +32,7 @@ func resolveCompose(t *testing.T, state string) (file composeFile) {
 // Compose validates and resolves the file. It cannot start anything without Docker's engine, so the test
 // starts the members with podman.
 func TestComposeMembers(t *testing.T) {
-	file := resolveCompose(t, "new")
+	file := resolveCompose(t, "new") // The argument is CLUSTER_STATE, which is set only for the first start.
 	for name, config := range file.Configs {
 		require.NoError(t, yaml.Unmarshal([]byte(config.Content), new(map[string]any)), name)
 	}
@@ -79,7 +79,7 @@ func TestComposeMembers(t *testing.T) {
 	p.do("volume", "rm", "etcd1", "etcd2")
 	start("etcd1")
 	start("etcd2")
-	require.Equal(t, "1\n1", p.do("wait", "etcd1", "etcd2"))
+	require.Equal(t, "1\n1", p.do("wait", "etcd1", "etcd2")) // Both exit with status 1.
 	require.Contains(t, p.logs("etcd1"), "cannot join the cluster")
 
 	for _, service := range file.Services {

@@ -15,9 +15,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestTheRunbookForKubernetes takes one cluster through all sections of KUBERNETES.md, with authentication
-// on. A real API server, which stores its data in this server, accepts the manifests, and the real controllers
-// make pods of them. After each section, all members must be healthy and have the key that was written first.
+// TestTheRunbookForKubernetes takes one cluster through all sections of KUBERNETES.md, with authentication on. A
+// real Kubernetes API server, which stores its data in our etcd, accepts the manifests, and the real controllers
+// create the pods. After each section, all members must be healthy and have the key that was written first.
 func TestTheRunbookForKubernetes(t *testing.T) {
 	o := newOperator(t)
 	sections := []func(){o.install, o.scrape, o.differentData, o.upgrade, o.backUp, o.lostMajority, o.restore}

@@ -15,8 +15,8 @@ import (
 	"insideetcd/ch01-intro/support/testenv"
 )
 
-// TestTheRunbook takes one cluster through all sections, with authentication on. After each section, all
-// members must be healthy and have the key that was written first.
+// TestTheRunbook takes one cluster through all sections of RUNBOOK.md, with authentication on. After each section,
+// all members must be healthy and have the key that was written first.
 func TestTheRunbook(t *testing.T) {
 	r := newRunbook(t)
 	sections := []func(){
@@ -27,6 +27,7 @@ func TestTheRunbook(t *testing.T) {
 		section()
 		r.await(1, r.block("health"))
 		for _, n := range allHosts {
+			// The last column of the member list is false for a member that is not a learner.
 			r.await(n, "etcdctl --endpoints $ME member list | grep -c 'started.*false' | grep -x 3")
 			require.Equal(t, firstValue, r.sh(n, "etcdctl --endpoints $ME get first --print-value-only"))
 		}

@@ -142,6 +142,8 @@ func forEachDrill(t *testing.T, programs map[string]string, test func(player)) {
 func TestADrillFromTheAlertToThePostmortem(t *testing.T) {
 	p := play(t, "writes-fail", ourPrograms(t))
 	r := p.await(lang.Text{EN: "There is an alarm, reported by m1, m2 and m3.", ZH: "m1、m2和m3報告叢集有未解除的警報。"})
+
+	// The command that comes with the alert lists the units, and must work without being edited.
 	require.Contains(t, p.run(r.Command), "m3       active", "the first command works as it is")
 
 	require.Equal(t, "m1       active\nshop     inactive\n", p.run("systemctl stop shop; systemctl status m1 shop"))
@@ -157,11 +159,12 @@ func TestTheModelSolutions(t *testing.T) {
 	forEachDrill(t, ourPrograms(t), player.solve)
 }
 
-// Debian's etcdctl cannot raise the revision, so this project's etcdctl restores the backup.
+// The model solutions must also work with Debian's etcd 3.4 and its etcdctl. Only etcdutl remains ours, because
+// restoring a backup needs --bump-revision, which Debian's tools lack.
 func TestTheDrillsOnEtcd34(t *testing.T) {
 	testenv.Long(t)
 	programs := ourPrograms(t)
-	programs["etcd"] = testenv.Reference(t, "etcdctl")
+	programs["etcd"] = testenv.Reference(t, "etcdctl") // This returns etcd, and requires etcdctl as well.
 	programs["etcdctl"], _ = exec.LookPath("etcdctl")
 	forEachDrill(t, programs, player.solve)
 }

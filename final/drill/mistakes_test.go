@@ -123,6 +123,7 @@ var mistakes = []struct {
 	}},
 }
 
+// Each row of mistakes applies a tempting or careless repair to a drill, and checks how the drill judges it.
 func TestTemptingRepairs(t *testing.T) {
 	testenv.Long(t)
 	for _, mistake := range mistakes {

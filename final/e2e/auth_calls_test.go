@@ -123,9 +123,9 @@ func readDecisions(t *testing.T) map[string]decision {
 	return table
 }
 
-// TestPermissionsOfEveryMethod calls every method of the API as four kinds of callers, on Debian's server and
-// on ours (regression A3). The callers are a client without a token, the user al, root, and a client with an
-// invalid token. Each call must be allowed or refused as the table in ch08-client/REFERENCE.md says.
+// TestPermissionsOfEveryMethod calls every method of the API as four kinds of callers, on Debian's server and on
+// ours (regression A3 in final/REGRESSIONS.md). The callers are a client without a token, the user al, root, and a
+// client with an invalid token. Each call must be allowed or refused as the table in ch08-client/REFERENCE.md says.
 func TestPermissionsOfEveryMethod(t *testing.T) {
 	table := readDecisions(t)
 	tried := map[string]bool{}
@@ -154,7 +154,7 @@ func TestPermissionsOfEveryMethod(t *testing.T) {
 func TestEtcdctlListsTheClusterAsItsUser(t *testing.T) {
 	reference(t)
 	t.Parallel()
-	c := startCluster(t, "o", "--bcrypt-cost", "4")
+	c := startCluster(t, "o", "--bcrypt-cost", "4") // The cluster has one member, which is ours.
 	m1 := c.Member("m1")
 	c.ctl(m1, "user", "add", "root:pw")
 	c.ctl(m1, "user", "add", "al:pw")

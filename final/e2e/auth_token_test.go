@@ -40,6 +40,8 @@ func TestSignedTokensWorkOnBothServers(t *testing.T) {
 			require.Equal(t, "InvalidArgument", there, "the token is older than the last change of the accounts")
 			require.Equal(t, there, here)
 		}
+
+		// Root's token is also older than the change, so our member refuses it. Only ours is asked, because
 		// Debian's etcd lets root change accounts with an old token until the token expires.
 		require.Equal(t, "InvalidArgument", c.call(own, root, `Auth/UserChangePassword name: "root" password: "taken over"`))
 		require.Equal(t, "OK", c.call(signer, c.signIn(signer, "al"), `KV/Range key: "a/1"`))
@@ -65,9 +67,9 @@ func keyPairFiles(t *testing.T) string {
 	return "priv-key=" + filepath.Join(dir, "priv.pem") + ",pub-key=" + filepath.Join(dir, "pub.pem")
 }
 
-// The server's log must not contain any password or token, and signing in must not write a password to
-// the write-ahead log (regression A6). The calls go through the JSON gateway, with the token in the
-// Authorization header.
+// The server's log must not contain any password or token, and signing in must not write a password to the
+// write-ahead log (regression A6 in final/REGRESSIONS.md). The calls go through the JSON gateway, with the token in
+// the Authorization header.
 func TestSecretsAreNotLogged(t *testing.T) {
 	s := start(t, ours(t), Options{Flags: []string{"--bcrypt-cost", "4", "--log-level", "debug"}})
 	token := ""

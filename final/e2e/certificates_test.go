@@ -197,9 +197,9 @@ var otherVerdicts = map[string]verdict{
 	"the second CA has revoked the same number": "cpd",
 }
 
-// The test presents each certificate to Debian's etcd and to our server, with each set of flags. Both must
-// accept or refuse it in the same places, apart from the intended differences in revocation. With -v, the test
-// prints the results as a table.
+// The test presents each certificate to Debian's etcd and to our server in three roles: as a client, as a peer that
+// dials, and as a peer that is dialed. With each set of flags, both servers must give the same verdicts, apart from
+// the intended differences in revocation. With -v, the test prints the results as a table.
 func TestCertificatesAreCheckedLikeInEtcd(t *testing.T) {
 	testenv.Long(t)
 	t.Parallel()
@@ -227,6 +227,7 @@ func TestCertificatesAreCheckedLikeInEtcd(t *testing.T) {
 	} {
 		sets.Go(func() {
 			t.Run(name, func(t *testing.T) {
+				// A judge is a running server. It uses rows[0] as its own certificate.
 				debianJudge := startJudge(t, debian, p, rows[0], flags)
 				ownJudge := startJudge(t, own, p, rows[0], flags)
 				compareVerdicts(t, debianJudge, ownJudge, rows, strings.Contains(flags, "$CRL"))

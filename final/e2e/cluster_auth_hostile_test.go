@@ -78,7 +78,7 @@ var withoutToken = []struct{ name, there, here, call string }{
 func TestHostileEntriesWithAuth(t *testing.T) {
 	reference(t)
 	t.Parallel()
-	c := startCluster(t, "odd", "--bcrypt-cost", "4")
+	c := startCluster(t, "odd", "--bcrypt-cost", "4") // m1 is ours, and m2 and m3 are Debian's.
 	own, debian := c.Member("m1"), c.Member("m2")
 	c.switchAuthOn()
 	there, here := c.signIn(debian, "al"), c.signIn(own, "al")
@@ -102,7 +102,7 @@ func TestHostileEntriesWithAuth(t *testing.T) {
 		require.Equal(t, row.here, c.call(own, "", row.call), "without a token: %s, through ours", row.name)
 		c.requireSameData()
 	}
-	for _, lease := range []string{"77", "78"} {
+	for _, lease := range []string{"77", "78"} { // switchAuthOn has granted these two leases.
 		require.Equal(t, c.keysOfLease(debian, lease), c.keysOfLease(own, lease), "the keys of lease "+lease)
 	}
 	c.checkPermissions()
@@ -135,7 +135,7 @@ func (c *testCluster) keysOfLease(m *localcluster.Member, lease string) string {
 func TestAccountsAreTheSameOnAllMembers(t *testing.T) {
 	reference(t)
 	t.Parallel()
-	c := startCluster(t, "ood", "--bcrypt-cost", "4")
+	c := startCluster(t, "ood", "--bcrypt-cost", "4") // m1 and m2 are ours, and m3 is Debian's.
 	c.switchAuthOn()
 	c.checkPermissions()
 	for i, via := range c.Members() {
@@ -164,6 +164,8 @@ func TestAccountsAreTheSameOnAllMembers(t *testing.T) {
 	}
 	al := c.signIn(c.Member("m1"), "al")
 	m3 := c.Member("m3")
+
+	// Setting the password invalidates the tokens of al, even though the password stays the same.
 	require.Equal(t, "OK", c.call(m3, c.signIn(m3, "root"), `Auth/UserChangePassword name: "al" password: "al"`))
 	for _, m := range c.Members() {
 		c.eventually("the old token is invalid at "+m.Name, func() error {

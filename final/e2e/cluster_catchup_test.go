@@ -26,14 +26,15 @@ import (
 // take a snapshot.
 const missedEntries = 5300
 
-// While a member is down, the others write more entries than their logs keep. The leader, which is of
-// the other kind, therefore has to send it a snapshot. Afterward the member must have the same data as
-// the others, even after another kill and restart. The snapshot also carries the permissions that
-// changed in the meantime, so the member must refuse what a user may no longer do (regression S17).
+// While a member is down, the others write more entries than their logs keep. The leader, which is of the other
+// kind, therefore has to send it a snapshot. Afterward the member must have the same data as the others, even after
+// another kill and restart. The snapshot also carries the permissions that changed in the meantime, so the member
+// must refuse what a user may no longer do (regression S17 in final/REGRESSIONS.md).
 func TestMembersAcceptSnapshotsFromTheOtherServer(t *testing.T) {
 	reference(t)
 
-	// The string makes has one letter for each member: o for ours, and d for Debian's.
+	// The column "makes" has one letter for each member: o for ours, and d for Debian's. The column "behind" names
+	// the member that is down.
 	for _, row := range []struct{ name, makes, behind string }{
 		{"Debian's leader, our follower", "odd", "m1"},
 		{"our leader, Debian's follower", "ood", "m3"},

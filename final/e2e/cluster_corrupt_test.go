@@ -13,13 +13,13 @@ import (
 	"insideetcd/final/localcluster"
 )
 
-// TestAMemberWithChangedDataDoesNotServe changes one value in the database of a stopped member,
-// first one of ours, then one of Debian's. With the initial corruption check the member compares
-// its data with the others and does not serve. (Debian's etcd knows the other members only from a
-// snapshot.)
+// TestAMemberWithChangedDataDoesNotServe changes one value in the database of a stopped member, first one of ours,
+// then one of Debian's. With the initial corruption check, the member compares its data with the others' and does
+// not serve. The test forces early snapshots, because at that point Debian's etcd knows only the members that are
+// listed in a snapshot.
 func TestAMemberWithChangedDataDoesNotServe(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, "ood", "--snapshot-count", "2")
+	c := startCluster(t, "ood", "--snapshot-count", "2") // m1 and m2 are ours, and m3 is Debian's.
 	for range 4 {
 		c.put(c.Members()[0], "k")
 	}

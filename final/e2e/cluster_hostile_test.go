@@ -72,13 +72,14 @@ func (c *testCluster) alarm(via, of *localcluster.Member, action pb.AlarmRequest
 	require.NoError(c.t, err)
 }
 
-// The test sends each of the hostile transactions above through Debian's member ("there"), and then through
-// ours ("here"), both with and without a NOSPACE alarm. The status codes must be equal unless the row names a
-// difference. After each transaction, all members must hold the same data.
+// The test sends each transaction in the table hostile through Debian's member ("there"), and then through ours
+// ("here"), both with and without a NOSPACE alarm. The status codes must be equal unless the row names a
+// difference, in which case only ours refuses the transaction as invalid. After each transaction, all members must
+// hold the same data.
 func TestHostileEntries(t *testing.T) {
 	reference(t)
 	t.Parallel()
-	c := startCluster(t, "odd")
+	c := startCluster(t, "odd") // m1 is ours, and m2 and m3 are Debian's.
 	own, debian := c.Member("m1"), c.Member("m2")
 	for _, full := range []bool{false, true} {
 		if full {
@@ -99,8 +100,9 @@ func TestHostileEntries(t *testing.T) {
 			require.Equal(t, status.Code(there), status.Code(here), "%s: %v, %v", row.name, there, here)
 		}
 	}
-	// etcd 3.4 does not count the size of nested transactions (regression Q1). While the alarm is
-	// raised, it therefore refuses a put, but not a put in a nested transaction.
+
+	// etcd 3.4 does not count the size of nested transactions (regression Q1 in final/REGRESSIONS.md). While the
+	// alarm is raised, it therefore refuses a put, but not a put in a nested transaction.
 	plain := c.txn(debian, parseTxn(t, `success { request_put { key: "full" value: "1" } }`))
 	require.Equal(t, codes.ResourceExhausted, status.Code(plain), "%v", plain)
 	nested := c.txn(debian, parseTxn(t, `success { request_txn { success { request_put { key: "full" value: "`+strings.Repeat("x", 2000)+`" } } } }`))
@@ -111,14 +113,14 @@ func TestHostileEntries(t *testing.T) {
 	c.requireSameData()
 }
 
-// In etcd 3.4, only the member that received a transaction executes its reads. If a read fails because
-// its revision is compacted or in the future, the transaction fails on that member only, and Debian's
-// members then hold different data (regression S10). Our members refuse such a transaction before they
+// In etcd 3.4, only the member that received a transaction executes its reads. If a read fails because its revision
+// is compacted or in the future, the transaction fails on that member only, and Debian's members then hold
+// different data (regression S10 in final/REGRESSIONS.md). Our members refuse such a transaction before they
 // propose it.
 func TestHistoricalReadsInTransactions(t *testing.T) {
 	reference(t)
 	t.Parallel()
-	c := startCluster(t, "odd")
+	c := startCluster(t, "odd") // m1 is ours, and m2 and m3 are Debian's.
 	own, debian := c.Member("m1"), c.Member("m2")
 	c.write(20)
 	c.compact(10)
@@ -128,7 +130,8 @@ func TestHistoricalReadsInTransactions(t *testing.T) {
 		c.requireSameData()
 	}
 
-	// Now send such a transaction through Debian's member m2. Only m3, Debian's other member, applies the put.
+	// Now send such a transaction through Debian's member m2, where it fails. Our member does not apply the put
+	// either. Only m3, Debian's other member, applies it.
 	ours, theirs := c.hash(own), c.hash(debian)
 	require.Equal(t, ours, theirs)
 	require.Equal(t, codes.OutOfRange, status.Code(c.txn(debian,

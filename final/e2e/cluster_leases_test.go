@@ -37,8 +37,11 @@ func TestLateRenewalsDoNotStarveALiveLease(t *testing.T) {
 	testenv.Long(t)
 	reference(t)
 
-	// The constant kept is the ID of the lease that is renewed on time.
+	// The lease with the ID "kept" is the one that is renewed on time.
 	const kept, lateOwners = 1 << 40, 300
+
+	// The column "makes" has one letter for each member: o for ours, and d for Debian's. If "follower" is empty,
+	// the test picks any follower.
 	for _, row := range []struct {
 		name, makes, follower string
 		leader                rune

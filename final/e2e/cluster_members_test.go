@@ -15,13 +15,13 @@ import (
 	"insideetcd/final/localcluster"
 )
 
-// Debian's etcdctl adds a learner of each kind to a mixed cluster, promotes it, and removes it again.
-// The promotion goes through a follower, which forwards it to a leader of the other kind. After every
-// step, all members must have the same member list and the same keys.
+// In a mixed cluster, Debian's etcdctl adds one of Debian's servers and one of ours as learners, promotes them, and
+// removes them again. Each promotion goes through a follower that runs a different server than the leader. After
+// every step, all members must have the same member list and the same keys.
 func TestMembersAreAddedAndRemoved(t *testing.T) {
 	reference(t)
 	t.Parallel()
-	c := startCluster(t, "odd", "--snapshot-count", "100")
+	c := startCluster(t, "odd", "--snapshot-count", "100") // m1 is ours, and m2 and m3 are Debian's.
 	own, debian := c.Member("m1"), c.Member("m2")
 	c.write(300)
 
@@ -104,13 +104,13 @@ func (c *testCluster) ctl(m *localcluster.Member, words ...string) (said string)
 	return said
 }
 
-// TestLeasesInAMixedCluster grants a lease through one member, attaches keys through another, and
-// renews and reads it through a third, under leaders of both kinds. After a lease is revoked or has
-// expired, its keys are gone on all members.
+// TestLeasesInAMixedCluster grants a lease through one member, attaches a key and reads the lease through a second,
+// and renews and revokes it through a third. Debian's etcd leads first, and then ours. After the long lease is
+// revoked and the short one has expired, their keys must be gone on all members.
 func TestLeasesInAMixedCluster(t *testing.T) {
 	reference(t)
 	t.Parallel()
-	c := startCluster(t, "odd")
+	c := startCluster(t, "odd") // m1 is ours, and m2 and m3 are Debian's.
 	ctx, cancel := context.WithTimeout(context.Background(), 2*clusterTimeout)
 	defer cancel()
 	all := c.Members()

@@ -27,6 +27,8 @@ func ctl2(t *testing.T, side Side, endpoints string, words ...string) string {
 func TestV2CommandsOnACluster(t *testing.T) {
 	reference(t)
 	t.Parallel()
+
+	// m1 is ours, and m2 and m3 are Debian's.
 	c := startCluster(t, "odd", "--enable-v2", "--strict-reconfig-check=false")
 	endpoints := "http://" + strings.Join(c.Endpoints(), ",http://")
 	same := func(want string, words ...string) {
@@ -37,6 +39,8 @@ func TestV2CommandsOnACluster(t *testing.T) {
 	}
 	same("cluster is healthy", "cluster-health")
 	same("isLeader=true", "member", "list")
+
+	// Each call needs unused URLs. The helper replaces them with placeholders, so the outputs can be compared.
 	require.Equal(t, addAndRemoveMember(t, Debian, endpoints, "http://127.0.0.1:9", "http://127.0.0.1:10"),
 		addAndRemoveMember(t, Ours, endpoints, "http://127.0.0.1:11", "http://127.0.0.1:12"))
 

@@ -130,8 +130,8 @@ func TestACorruptLogIsRefused(t *testing.T) {
 	}
 }
 
-// The log ends with a whole record, but the backend contains later entries. Those entries must have been
-// synced, so the log has lost them, and the server refuses to start.
+// The log ends with a whole record, but the backend contains later entries. Those entries must have been synced, so
+// the log has lost them, and the server refuses to start. See J5 in final/REGRESSIONS.md.
 func TestRegression_J5_LostTailRefusesToStart(t *testing.T) {
 	program := ours(t)
 	dir := filepath.Join(t.TempDir(), "data")
@@ -140,7 +140,7 @@ func TestRegression_J5_LostTailRefusesToStart(t *testing.T) {
 	stop(t, s) // commits the backend
 	s.Close()
 	w := readWAL(t, dir)
-	clear(w.bytes[w.frames[len(w.frames)-9].offset:])
+	clear(w.bytes[w.frames[len(w.frames)-9].offset:]) // Erase the last nine records.
 	w.write(t)
 	before := fingerprint(t, filepath.Join(dir, "member", "wal"))
 	requireRefused(t, program, serverArgs(dir), "consistent index")

@@ -155,7 +155,7 @@ func TestDiagnoseTLS(t *testing.T) {
 // Two of three members are killed. Diagnose must report that the survivor has no leader, and that the other
 // two cannot be reached. After the survivor restarts, diagnose must say that it is waiting for a majority.
 func TestDiagnoseALostMajority(t *testing.T) {
-	c := startCluster(t, "odo")
+	c := startCluster(t, "odo") // m1 and m3 are ours, and m2 is Debian's.
 	endpoints := strings.Join(c.Endpoints(), ",")
 	require.Empty(t, runDiagnose(t, "--endpoints", endpoints))
 
@@ -190,12 +190,12 @@ func TestDiagnoseALostMajority(t *testing.T) {
 	requireFailure(t, failed, "HTTP/2", "no answer", "it is waiting for a majority")
 }
 
-// A member shows its status only to a user, and signing in needs a majority. diagnose has to name the
-// real cause all the same.
+// A member shows its status only to a user, and signing in needs a majority. When the sign-in fails for that
+// reason, diagnose must report the lost majority as the cause.
 func TestDiagnoseALostMajorityWithAuthentication(t *testing.T) {
 	reference(t)
 	t.Parallel()
-	c := startCluster(t, "oo", "--bcrypt-cost", "4")
+	c := startCluster(t, "oo", "--bcrypt-cost", "4") // Both members are ours.
 	m1 := c.Member("m1")
 	c.ctl(m1, "user", "add", "root:pw")
 	c.ctl(m1, "user", "add", "al:pw")

@@ -19,7 +19,8 @@ func differences(t *testing.T) []Difference {
 	return rows
 }
 
-// Each row of DIFFERS.md must either be marked in a scenario or name a test.
+// Each row of DIFFERS.md lists an intended difference from etcd. Either a step of a script in testdata/scenarios
+// must refer to that row, or the row must name a Go test.
 func TestEachDifferenceHasATest(t *testing.T) {
 	all, err := LoadScenarios("testdata/scenarios")
 	require.NoError(t, err)

@@ -27,9 +27,9 @@ var (
 // lostLogError is a part of the error with which a member exits when it has lost its log.
 const lostLogError = "has already been bootstrapped"
 
-// m1 and m3 acknowledge a write while m2 is stopped. Then all members stop, and m3 loses its disk. In
-// whatever order they restart, m2 and m3 must never form a majority that lacks the write. With more than
-// one round, the test also replaces m3 as its error message advises.
+// m1 and m3 acknowledge a write while m2 is stopped. Then all members stop, and m3 loses its disk. In whatever
+// order they restart, m2 and m3 must never form a majority that lacks the write. If -emptied.rounds is above 1, the
+// test also removes m3 and adds it again, as the error that m3 prints advises.
 func TestNoWriteIsLostWhenAMemberLosesItsDisk(t *testing.T) {
 	t.Parallel()
 	for round := *emptiedFirst; round < *emptiedFirst+*emptiedRounds; round++ {

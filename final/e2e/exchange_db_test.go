@@ -22,11 +22,10 @@ var (
 	swapLimit     = flag.Duration("swap.limit", 10*time.Minute, "do not start another history after this time")
 )
 
-// TestDatabasesAreSwappedWithoutChangingHashes applies one random history to Debian's etcd and to ours. Keys and values
-// contain all bytes; compactions end at a deletion, at a transaction that deletes and puts a key,
-// or at any other revision. After each compaction both servers must return the same HashKV at every
-// revision that is left. Then they swap their data directories, continue the history and compare
-// again, and then swap back.
+// TestDatabasesAreSwappedWithoutChangingHashes applies one random history to Debian's etcd and to ours. Keys and
+// values contain arbitrary bytes; compactions end at a deletion, at a transaction that deletes and puts a key, or
+// at any other revision. After each compaction both servers must return the same HashKV at every revision that is
+// left. Then they swap their data directories, continue the history and compare again, and then swap back.
 //
 //	go test ./final/e2e -run DatabasesAreSwapped -v -swap.histories 10
 func TestDatabasesAreSwappedWithoutChangingHashes(t *testing.T) {
@@ -47,7 +46,7 @@ func TestDatabasesAreSwappedWithoutChangingHashes(t *testing.T) {
 			}
 			s.work(10)
 			s.compare(fmt.Sprintf("seed %d: turn %d ends", seed, turn))
-			s.close(turn == 1)
+			s.close(turn == 1) // The servers are killed after turn 1, and stop cleanly after the others.
 		}
 		histories++
 		total.changes += s.counts.changes

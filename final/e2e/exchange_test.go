@@ -91,8 +91,9 @@ func TestDataDirectoryWithManySegments(t *testing.T) {
 	}
 }
 
-// etcd 3.4 removes even the newest record if it is a tombstone at the compacted revision. Our server
-// then has to recover the current revision from the record of the compaction (regression S6).
+// A compaction in etcd 3.4 removes a tombstone at the compacted revision, even if that tombstone is the newest
+// record. Here no record of a key is left, so our server must take the current revision from the stored revision of
+// the compaction (regression S6 in final/REGRESSIONS.md).
 func TestDataDirectoryWithoutTombstones(t *testing.T) {
 	debian, own := reference(t), ours(t)
 	dir := filepath.Join(t.TempDir(), "data")
@@ -138,7 +139,11 @@ func TestLeasesPersistInADataDirectory(t *testing.T) {
 	s = open(t, debian, dir, exchangeOptions)
 	attached := etcdctl(t, s, "lease timetolive --keys "+id)
 	require.Contains(t, attached, "also-held")
+
+	// This matches the key "held", but not the end of "also-held".
 	require.Regexp(t, `[\[ ]held`, attached)
+
+	// Revoking the lease deletes both of its keys, so only the key "free" remains.
 	etcdctl(t, s, "lease revoke "+id)
 	require.Equal(t, "free\nv\n", etcdctl(t, s, "get --from-key a"))
 }

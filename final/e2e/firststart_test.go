@@ -17,9 +17,9 @@ import (
 // firstSegment is the first file of a member's log.
 const firstSegment = "member/wal/0000000000000000-0000000000000000.wal"
 
-// TestRegression_J4_KilledAtTheFirstStart kills a member with SIGKILL during its first start, each time
-// just after a different file has appeared. The next start must either create the member again or
-// continue with what is there, without any help from the operator.
+// TestRegression_J4_KilledAtTheFirstStart kills a member with SIGKILL during its first start, each time just after
+// a different file has appeared. The next start must either create the member again or continue with what is there,
+// without any help from the operator. See J4 in final/REGRESSIONS.md.
 func TestRegression_J4_KilledAtTheFirstStart(t *testing.T) {
 	own := ours(t)
 	nonEmpty := func(info fs.FileInfo) bool { return info.Size() > 0 }
@@ -84,10 +84,12 @@ func requireNewMember(t *testing.T, binary, dir string) {
 
 // A power failure during the first start can leave an incomplete database and an incomplete log. With every
 // combination of the two, our server must start as a new member. In contrast, etcd 3.4 does not start with an
-// incomplete database.
+// incomplete database. See J4 in final/REGRESSIONS.md.
 func TestRegression_J4_PowerCutAtTheFirstStart(t *testing.T) {
 	own := ours(t)
 	made := filepath.Join(t.TempDir(), "data")
+
+	// Get a complete first log. It exists once the server prepares 0.tmp, the spare file for the next segment.
 	killWhen(t, own, made, func() bool {
 		_, err := os.Stat(filepath.Join(made, "member/wal/0.tmp"))
 		return err == nil

@@ -12,10 +12,11 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// With --force-new-cluster, a member continues alone. It keeps even the uncommitted entries in its log, such
-// as the put of "unanswered" on m1, because the others may have committed them. The test also does this with
-// the directories of Debian's two members, running our server on m2 and Debian's on m3, and both must end up
-// with the same data.
+// With --force-new-cluster, a member continues alone. It keeps even the uncommitted entries in its log, such as
+// the put of "unanswered" on m1, because the others may have committed them.
+//
+// At first, m1 runs our server, and m2 and m3 run Debian's etcd. Then m2 switches to our server. Because m2 and m3
+// have the same log, the flag must leave them with the same data.
 func TestForceNewCluster(t *testing.T) {
 	reference(t)
 	t.Parallel()
@@ -48,7 +49,7 @@ func TestForceNewCluster(t *testing.T) {
 			alone.Stop()
 		}
 	}
-	require.Equal(t, held[0], held[1])
+	require.Equal(t, held[0], held[1]) // These are the hashes of m3 and m2.
 	c.put(m1, "second")
 	m1.Kill()
 	c.startAndWait(m1) // with the flag still there

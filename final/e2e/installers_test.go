@@ -138,6 +138,8 @@ func TestKubeadmsStaticPod(t *testing.T) {
 // lost, so the remaining member reports that it is live but not ready.
 func TestKubeadmsProbesWithoutAMajority(t *testing.T) {
 	ca := testcert.NewCA(t, "etcd-ca")
+
+	// The first version, 3.4, is left out because it uses /health for both probes.
 	for _, k := range kubeadmVersions[1:] {
 		t.Run(k.version, func(t *testing.T) {
 			t.Parallel()
@@ -229,10 +231,13 @@ func TestDebiansUnit(t *testing.T) {
 	_, err = server.Stop()
 	require.NoError(t, err)
 	requireState("STOPPING=1")
+
+	// The unit sets the data directory to /var/lib/etcd/default.
 	require.DirExists(t, filepath.Join(s.dir, "default", "member"))
 }
 
-// Ansible roles and Compose files set variables and check the member with etcdctl.
+// Ansible roles and Compose files configure the server only through environment variables. The server must start
+// with them, and pass the health check of etcdctl, whether ETCDCTL_API is 3 or empty.
 func TestComposeEnvironmentVariables(t *testing.T) {
 	t.Parallel()
 	ctl, err := buildOurCtl()

@@ -26,8 +26,9 @@ func servers(debian, ours Transcript) map[Combo]Transcript {
 	return map[Combo]Transcript{Reference: debian, {Debian, Ours}: ours}
 }
 
-// Judge complains if the two servers give different output for a step, which breaks its rule J1. The step is
-// on line 3, because script adds two header lines.
+// Judge complains if the two servers give different output for a step, and Diff shows the lines that differ. J1 is
+// the name of the rule that the outputs must be equal. The step is on line 3, because script adds two header
+// lines.
 func TestJudgeRequiresEqualTranscripts(t *testing.T) {
 	s := script(t, "etcdctl get a\n")
 	require.Empty(t, Judge(s, servers(transcriptOf(s, "a\n1\n"), transcriptOf(s, "a\n1\n")), nil))
@@ -36,8 +37,9 @@ func TestJudgeRequiresEqualTranscripts(t *testing.T) {
 	require.Contains(t, Diff(transcriptOf(s, "a\n1\n"), transcriptOf(s, "a\n2\n"), "x"), "-1\n+2\n")
 }
 
-// The line "differs: S9" marks the next step as an intended difference. Judge accepts the mark only if the
-// outputs really differ, and if there is a reason for S9.
+// The line "differs: S9" marks the next step as an intended difference, whose ID in DIFFERS.md is S9. Judge
+// accepts the mark only if the outputs really differ (its rule J2), and if reasons has an entry for S9. The marked
+// step is on line 5, because script adds two header lines.
 func TestJudgeRequiresMarkedStepsToDiffer(t *testing.T) {
 	s := script(t, "etcdctl get a\ndiffers: S9\netcdctl get b\n")
 	same, other := transcriptOf(s, "1\n", "2\n"), transcriptOf(s, "1\n", "3\n")
@@ -47,9 +49,9 @@ func TestJudgeRequiresMarkedStepsToDiffer(t *testing.T) {
 	require.Contains(t, Judge(s, servers(same, other), nil)[0], "no row in DIFFERS.md")
 }
 
-// A line that begins with "=" gives text that a step's output must contain, on both servers or on the named
-// one. The second call gets two complaints because neither server prints "yes", and the third because "old"
-// and "new" are missing.
+// A line that begins with "=" gives text that a step's output must contain, on both servers or on the named one.
+// The second call gets two complaints because neither server prints "yes". The output "newer" is fine, because it
+// contains "new". The third call gets two complaints because "old" and "new" are missing.
 func TestJudgeRequiresTheExpectedText(t *testing.T) {
 	s := script(t, "etcdctl get a\n= yes\ndiffers: S9\netcdctl get b\n=debian old\n=ours new\n")
 	reasons := map[string]string{"S9": "because"}
@@ -69,20 +71,24 @@ func TestJudgeRefusesAnEmptyOrMaskedTranscript(t *testing.T) {
 	}
 }
 
-// The script has two steps, but the transcripts have only one. Judge must complain, even though they are
-// equal.
+// The script has two steps, but the transcripts have only one. Even though the transcripts are equal, Judge must
+// complain under J1, its rule for comparing the output of each step.
 func TestJudgeRequiresEveryStep(t *testing.T) {
 	s := script(t, "etcdctl get a\netcdctl get b\n")
 	require.Contains(t, Judge(s, servers(transcriptOf(s, "1\n"), transcriptOf(s, "1\n")), nil)[0], "J1")
 }
 
-// A mark allows a difference either between the servers or between the etcdctl programs, but not both.
-// To justify the mark, it is enough that one pair of transcripts differs.
+// A mark in a script declares that a step is meant to differ from Debian's output. "differs:" allows a difference
+// between the servers, and "etcdctl-differs:" allows one between the etcdctl programs.
+//
+// Judge compares the servers twice, once with each etcdctl, and the etcdctl programs twice, once on each server.
+// Without a mark, every pair that differs gets a complaint. With a mark, at least one of the two pairs must
+// differ.
 func TestAMarkCoversEitherServerOrEtcdctl(t *testing.T) {
 	reasons := map[string]string{"S": "server", "C": "client"}
 	rows := []struct {
 		name, marks           string
-		dd, server, ctl, both string // outputs: the reference, our server, our etcdctl, both ours
+		dd, server, ctl, both string // the output with neither program ours, our server, our etcdctl, and both
 		want                  []string
 	}{
 		{"all equal", "", "1", "1", "1", "1", nil},

@@ -17,11 +17,10 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// TestKilledDuringCompactionAndDefragmentation kills the server while clients are writing and an
-// administrator compacts and defragments repeatedly. The guarantees K1 to K4 of the type ledger must
-// hold. Debian's etcd is then started on a copy of the data directory, and both servers must have the
-// same keys and the same hash. The test also logs how many kills left the temporary file of a
-// defragmentation behind.
+// TestKilledDuringCompactionAndDefragmentation kills the server while clients are writing and an administrator
+// compacts and defragments repeatedly. After each restart, a [ledger] checks that no acknowledged put was lost.
+// Debian's etcd is then started on a copy of the data directory, and both servers must have the same keys and the
+// same hash. The test also logs how many kills left the temporary file of a defragmentation behind.
 //
 //	go test ./final/e2e -run KilledDuringCompaction -v -kill.rounds 400
 func TestKilledDuringCompactionAndDefragmentation(t *testing.T) {

@@ -162,7 +162,9 @@ func readAll(t *testing.T, s *Server) (kvs []*mvccpb.KeyValue, revision int64) {
 	return answer.Kvs, answer.Header.Revision
 }
 
-// TestLedgerFindsLosses violates each guarantee once, and requires that check reports it.
+// A [ledger] records the puts of clients, and checks a restarted server against its guarantees K1 to K4. Here it
+// has acknowledged puts of a at revision 2 and of b at revision 3, and an unanswered put of "late" to a. Each row
+// gives the keys and the revision that the server might have, and the problem that check must report, if any.
 func TestLedgerFindsLosses(t *testing.T) {
 	kv := func(key, value string, revision int64) *mvccpb.KeyValue {
 		return &mvccpb.KeyValue{Key: []byte(key), Value: []byte(value), ModRevision: revision}
@@ -198,6 +200,8 @@ func TestLedgerFindsLosses(t *testing.T) {
 			require.Contains(t, problems[0], row.want)
 		})
 	}
+
+	// Two acknowledged puts must not have the same revision.
 	l := newLedger()
 	l.acknowledge("a", "1", 2)
 	l.acknowledge("b", "1", 2)

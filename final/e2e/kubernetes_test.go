@@ -36,7 +36,7 @@ var registryPrefix, registryEnd = []byte("/registry/"), []byte("/registry0")
 //	N1  every revision belongs to exactly one acknowledged change
 //	N2  a list is exactly the state of the keys at its revision, whatever changes while it is
 //	    being read
-//	N3  every watch keeps the seven guarantees
+//	N3  every watch keeps the guarantees that package mvcctest lists, such as no lost or repeated events
 //	N4  after a compaction older revisions are refused to lists, continued lists and
 //	    watches; the compacted revision and later ones are served
 //

@@ -18,8 +18,8 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// TestLargeClientsAreServed runs legitimate clients that move hundreds of megabytes. None of them may
-// be starved or disconnected. To compare the times and the peak memory with those of Debian's etcd:
+// TestLargeClientsAreServed runs legitimate clients that move hundreds of megabytes. None of them may be starved
+// or disconnected. To compare the times and the peak memory of our server (o) with those of Debian's etcd (d):
 //
 //	go test ./final/e2e -run LargeClients -v -stalled.at od
 func TestLargeClientsAreServed(t *testing.T) {

@@ -23,6 +23,8 @@ func TestDirectoriesRestoredByEtcd35(t *testing.T) {
 				dir := filepath.Join(t.TempDir(), "data")
 				unpack(t, "testdata/later/"+name+".tgz", dir)
 				s := open(t, binary, dir, exchangeOptions)
+
+				// Both snapshots hold three keys, and are at revision 4.
 				kvs, revision := readAll(t, s)
 				require.Len(t, kvs, 3, "a server starts on a restored snapshot, whichever version restored it")
 				require.EqualValues(t, 4, revision)

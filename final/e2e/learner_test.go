@@ -10,12 +10,13 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// An operator can see that a member is a learner, in its metrics and with diagnose. The members are
-// processes, because all members of one process share their metrics.
+// The metrics of a learner show that it is one, even after a restart, until it is promoted. "etcdctl diagnose"
+// must not report a learner as a failure. The members are processes, because all members of one process share
+// their metrics.
 func TestALearnerIsVisibleToOperators(t *testing.T) {
 	reference(t)
 	t.Parallel()
-	c := startCluster(t, "o")
+	c := startCluster(t, "o") // The cluster has one member, which runs our server.
 	voter := c.Member("m1")
 	learner := c.join(voter, oursKind, "--learner")
 	awaitGauge := func(want int) {

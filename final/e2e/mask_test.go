@@ -22,6 +22,9 @@ func sampleMask() *Mask {
 
 // A mask replaces values that differ between runs, such as IDs, addresses and times, with placeholders. The
 // table has a row for every kind of output that shows such a value.
+//
+// sampleMask knows the addresses, the version and the IDs of the server in these rows. The member ID appears both
+// in decimal (7101852577860610209) and in hexadecimal (628ed94ad692e8a1).
 func TestMasksHideWhatDiffersBetweenServers(t *testing.T) {
 	rows := []struct{ name, given, want string }{
 		{"JSON header",
@@ -118,8 +121,8 @@ func TestMasksKeepRevisions(t *testing.T) {
 		"compacted revision 7101\n127.0.0.1:23790, 7102\n",
 		`{"header":{"revision":7101},"deleted":7102,"prev_kvs":[{"mod_revision":7103}]}`,
 		"deleted: 7101\nresponses: {response_put: {header: {revision: 7102}}}\nsucceeded: true\n",
-		`"MemberID" : 7101852577860610209, "Revision" : 7101`, // a prefix of the member's ID
-		"value 7101.3.4.237102 3.4.2371033.4.23",              // not the version as a word
+		`"MemberID" : 7101852577860610209, "Revision" : 7101`, // The ID is masked, but 7101 alone is not.
+		"value 7101.3.4.237102 3.4.2371033.4.23",              // 3.4.23 is masked only as a whole word.
 		"etcd_debugging_mvcc_keys_total 7101\netcd_mvcc_put_total 7102\n",
 		"[InvalidArgument] etcdserver: key is not provided 7101\n[exit 7102]\n",
 	}
@@ -142,7 +145,8 @@ func TestHelpIsHidden(t *testing.T) {
 	require.Equal(t, "NAME: x\n[exit 0]\n", hideHelp("NAME: x\n[exit 0]\n"))
 }
 
-// An ID or an address is hidden only if it is this server's own.
+// An ID or an address is hidden only if it is this server's own. The values here are near misses: sampleMask hides
+// the ID 628ed94ad692e8a1 and the addresses 127.0.0.1:23790 and 127.0.0.1:23800.
 func TestOtherServersIDsAreNotMasked(t *testing.T) {
 	foreign := "628ed94ad692e8a2, started, m1, http://127.0.0.1:23801, http://127.0.0.1:2379, false\n"
 	require.Equal(t, foreign, sampleMask().Apply(foreign))

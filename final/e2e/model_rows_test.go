@@ -133,9 +133,8 @@ func sameList(a, b []*mvccpb.Event) bool {
 	return true
 }
 
-// Debian's etcd must really show the difference that each of rows34 describes. The difference SORT in
-// DIFFERS.md has no row, because it makes etcd 3.4 panic. The three histories provoke S7, S9 and SIBLINGS, in
-// that order.
+// rows34 lists the known differences between Debian's etcd and the model, by their IDs in DIFFERS.md. Each history
+// below must provoke one of them. The difference SORT is not in the list, because it makes etcd 3.4 panic.
 func TestDebianShowsEachKnownDifference(t *testing.T) {
 	put := func(key string) *pb.RequestOp {
 		return &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: []byte(key)}}}
@@ -152,9 +151,12 @@ func TestDebianShowsEachKnownDifference(t *testing.T) {
 	all := &pb.WatchCreateRequest{Key: []byte{0}, RangeEnd: []byte{0}, StartRevision: 3}
 	seen := map[string]int{}
 	for _, history := range [][]any{
+		// S7: a watch that starts at the compacted revision misses the deletion at that revision.
 		{&pb.PutRequest{Key: []byte("a")}, &pb.DeleteRangeRequest{Key: []byte("a")},
 			&pb.CompactionRequest{Revision: 3, Physical: true}, all},
+		// S9: a transaction is accepted although it both deletes b, as part of a range, and puts b.
 		{&pb.TxnRequest{Success: []*pb.RequestOp{del("a", "\x00"), put("b")}}},
+		// SIBLINGS: a transaction is accepted although two nested transactions in it write the same key.
 		{&pb.TxnRequest{Success: []*pb.RequestOp{inner(put("a")), inner(del("a", ""))}}},
 	} {
 		s := start(t, reference(t), Options{})

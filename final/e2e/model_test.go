@@ -18,7 +18,9 @@ var (
 	modelSteps     = flag.Int("model.steps", 400, "steps of a history")
 )
 
-// TestModelAgreesWithDebian tests the model itself, which must give the same responses as etcd.
+// The model is a simple implementation of etcd's API. It must give the same responses to random requests as
+// Debian's etcd, apart from the known differences in rows34. endsIn34 skips the invalid transactions that etcd 3.4
+// may execute.
 func TestModelAgreesWithDebian(t *testing.T) {
 	compareWithModel(t, reference(t), compare.Options{Rows: rows34, Skip: endsIn34})
 }
@@ -28,13 +30,15 @@ func TestServerAgreesWithModel(t *testing.T) {
 	compareWithModel(t, ours(t), compare.Options{})
 }
 
-// TestModelUsersAgreeWithDebian tests the model's users, roles and permissions.
+// With users, roles and permissions, the model must still give the same responses as Debian's etcd, apart from the
+// known differences in rows34. allowedBy34 skips the requests that etcd 3.4 may execute although it should refuse
+// them.
 func TestModelUsersAgreeWithDebian(t *testing.T) {
 	compareWithModel(t, reference(t), compare.Options{Accounts: true, Rows: rows34, Skip: allowedBy34})
 }
 
-// TestUsersAgreeWithModel compares our server with the model's users, roles and permissions. No requests
-// are skipped, because our server checks more than etcd 3.4 before it proposes them.
+// With users, roles and permissions, our server must still give the same responses as the model. No requests are
+// skipped, because our server also checks the permissions that etcd 3.4 overlooks.
 func TestUsersAgreeWithModel(t *testing.T) {
 	compareWithModel(t, ours(t), compare.Options{Accounts: true})
 }

@@ -28,7 +28,7 @@ func TestAMemberThatNeverRanParticipatesImmediately(t *testing.T) {
 	t.Parallel()
 	kinds := []struct {
 		name  string
-		late  int // members that start later
+		late  int // how many members launchCluster leaves unstarted
 		start func(c *testCluster, pause time.Duration) *localcluster.Member
 	}{
 		{"late member of a new cluster", 1, (*testCluster).startLate},
@@ -44,6 +44,8 @@ func TestAMemberThatNeverRanParticipatesImmediately(t *testing.T) {
 		kind := kinds[round%len(kinds)]
 		t.Run(fmt.Sprintf("%d, %s", round, kind.name), func(t *testing.T) {
 			draw := rand.New(rand.NewPCG(uint64(round), 1))
+
+			// Each letter is a member: o runs our server, and d runs Debian's etcd.
 			makes := []string{"ooo", "ooo", "odo", "ddo"}[draw.IntN(4)]
 			if strings.Contains(makes, "d") {
 				reference(t)

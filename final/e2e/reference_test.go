@@ -53,6 +53,8 @@ func TestTheReferenceIsAccurate(t *testing.T) {
 			require.Regexp(t, `(?m)^ +`+name+`[\[ ]`, string(help), "REFERENCE.md names a flag that --help does not list")
 		}
 	}
+
+	// The columns are what is limited, the default value, and the flag.
 	for _, row := range table(t, page, "Limits") {
 		flag, limit := namesIn(row[2])[0], strings.TrimSpace(row[1])
 		require.Regexp(t, `(?m)^ +`+flag+` .*(default|means) `+limit+`\b`, string(help),
@@ -68,7 +70,7 @@ func TestTheReferenceIsAccurate(t *testing.T) {
 	}
 	for _, row := range table(t, page, "Ports and paths") {
 		for _, path := range namesIn(row[0]) {
-			body(t, s, path)
+			body(t, s, path) // This fails the test if the status is 404.
 		}
 	}
 	source := sources(t)

@@ -7,6 +7,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// The script has headers, followed by steps. A line that begins with "|" is input for the step above, and one that
+// begins with "=" is text that the step must print. "differs:" and "etcdctl-differs:" mark the step below. A step
+// that is continued with a backslash gets the number of its last line.
 func TestParseScenario(t *testing.T) {
 	s, err := ParseScenario("name", strings.Join([]string{
 		"title: A title", "proves: one thing", "proves: and another",

@@ -77,8 +77,9 @@ var slowCases = []slowCase{
 		}},
 }
 
-// Our server must cope with each of slowCases, whereas the results of Debian's etcd are only logged for
-// comparison. Without -slow.runs, only the first case runs, once, and only with our server.
+// In each of slowCases, the network or the disks are slow, or the leader pauses. Our server must still answer the
+// requests of the case within slowLimit. The results of Debian's etcd are only logged for comparison. Without
+// -slow.runs, only the first case runs, once, and only with our server.
 func TestSlowProcesses(t *testing.T) {
 	testenv.Long(t)
 	cases, runs, servers := slowCases[:1], 1, map[string]string{"ours": ours(t)}

@@ -29,13 +29,14 @@ const (
 
 // TestSlowWatcherOverTCP has three watchers of one prefix: one whose client stops reading, one on
 // another stream of the same connection, and one on another connection. The server runs in this
-// process, so that the test can read the states of its watchers.
+// process, so that the test can read the states of its watchers. A watcher is synced if it is up to
+// date, a victim if it is blocked by a full stream, and unsynced while it catches up from the store.
 //
 //	B1  a watcher whose client does not read becomes a victim after a bounded number of bytes
 //	B2  from then on the server keeps no further events for it
 //	B3  the others receive all events in the meantime
 //	B4  when its client reads again it becomes unsynced, and synced when it has all events
-//	B5  no watcher misses an event or receives one twice: the seven guarantees
+//	B5  no watcher misses an event or receives one twice, or violates another guarantee of package mvcctest
 func TestSlowWatcherOverTCP(t *testing.T) {
 	testenv.Long(t)
 	s := newSlowWatch(t)

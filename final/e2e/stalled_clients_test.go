@@ -216,8 +216,9 @@ func (b *limitedCluster) putBeside(others []func(context.Context), d time.Durati
 	return result
 }
 
-// Normal clients put keys while stalled clients of every kind hold on to their connections. There are
-// more stalled clients than a member may have open files.
+// Normal clients put keys while stalled clients of every kind hold on to their connections. There are more stalled
+// clients than a member may have open files. Still, more than 95% of the puts must succeed, and no member may
+// crash or use 1 GiB of memory.
 //
 //	go test ./final/e2e -run StalledClients -v -stalled.for 5m -stalled.count 2000 -stalled.at od
 func TestStalledClientsDoNotDelayOthers(t *testing.T) {
@@ -228,8 +229,9 @@ func TestStalledClientsDoNotDelayOthers(t *testing.T) {
 	})
 }
 
-// Normal clients put keys while others try to use up the connections and the processors of every member,
-// or send requests that are expensive to decode.
+// Normal clients put keys while others try to use up the connections and the processors of every member, or send
+// requests that are expensive to decode. Each member may have 1024 open files. More than 95% of the puts must
+// succeed, and no member may crash or use 1 GiB of memory.
 //
 //	INSIDEETCD_ALL=1 go test ./final/e2e -run GreedyClients -v -stalled.for 5m -timeout 20m
 func TestGreedyClientsDoNotDelayOthers(t *testing.T) {

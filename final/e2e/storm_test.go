@@ -28,9 +28,9 @@ func (c *testCluster) weather(clients []string, faults ...storm.Fault) {
 // mixedClients leaves out leases and watches, because a storm would find the bugs that etcd 3.4.23 has there.
 var mixedClients = []string{"put", "txn", "get", "v2"}
 
-// The test kills a leader of ours and one of Debian's, and also partitions each kind of leader from the other
-// members. Clients use the cluster meanwhile, and their results must not violate any guarantee that a storm
-// checks.
+// The cluster has one member of ours (o) and two of Debian's (d). The test restarts a leader of each kind, and
+// also partitions a leader of each kind from the other members. Meanwhile, weather runs clients and checks their
+// results against the rules of package storm, such as linearizability.
 func TestMixedClusters(t *testing.T) {
 	reference(t)
 	t.Parallel()
@@ -48,15 +48,15 @@ func TestMixedClusters(t *testing.T) {
 	}})
 }
 
-// TestRollingReplacement replaces Debian's etcd with our server, one member at a time and on the same
-// data directory, and then switches back. Afterward all members must also agree on what v2 clients have
-// written, including keys that expire.
+// TestRollingReplacement replaces Debian's etcd with our server, one member at a time and on the same data
+// directory, and then switches back. Meanwhile, weather runs clients and checks that their results are consistent.
+// Afterward all members must also agree on what v2 clients have written, including keys that expire.
 func TestRollingReplacement(t *testing.T) {
 	reference(t)
 	t.Parallel()
 	c := startCluster(t, "ddd", "--snapshot-count", "100")
 	old := c.v2Clients(rand.New(rand.NewPCG(*modelSeed, 6)))
-	old.work(20)
+	old.work(20) // This sends 20 random v2 requests.
 	old.expireNodes()
 	replace := func(context.Context, *storm.Injection) (string, error) {
 		for _, kind := range []rune{oursKind, debianKind} {

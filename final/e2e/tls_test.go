@@ -159,6 +159,8 @@ func TestV2UsersAuthenticateWithCertificates(t *testing.T) {
 	}
 	first := members[0]
 	answered(first, "201", "root", `-X PUT -d '{"user":"root","password":"rp"}' /auth/users/root`)
+
+	// Creating a user returns 200 instead of 201 if the request includes roles.
 	answered(first, "200", "root", `-X PUT -d '{"user":"joe","password":"jp","roles":["r"]}' /auth/users/joe`)
 	answered(first, "201", "root", `-X PUT -d '{"role":"r","permissions":{"kv":{"read":["/joe"]}}}' /auth/roles/r`)
 	answered(first, "201", "root", `-X PUT -d '{"role":"guest","permissions":{"kv":{"read":["/guest"]}}}' /auth/roles/guest`)

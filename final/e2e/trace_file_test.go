@@ -42,7 +42,8 @@ func TestTraceFilesShowThePathOfAPut(t *testing.T) {
 	}
 	events := trace.Merge(traces...)
 
-	// The put was sent to m2, which is node 2 in the trace.
+	// The put was sent to m2, which is node 2 in the trace. The events of one request have the same Value.
+	// The Peer of an Append event is the member that proposed the entry.
 	const asked = 2
 	call := last(events, func(e trace.Event) bool { return e.Kind == trace.Call && e.Node == asked })
 	entry := last(events, func(e trace.Event) bool { return e.Kind == trace.Apply && e.Value == call.Value })

@@ -44,7 +44,7 @@ func TestV2KeysInADataDirectory(t *testing.T) {
 			dir := filepath.Join(t.TempDir(), "data")
 			flags := []string{"--enable-v2", "--snapshot-count", from.snapshotCount}
 			s := open(t, debian, dir, Options{FixedIdentity: true, Flags: flags})
-			randomV2Requests(t, s, 7)
+			randomV2Requests(t, s, 7) // 7 is the seed.
 			ends := writeExpiringNodes(func(c v2Call) {
 				a, _, err := sendV2(t.Context(), s.ClientAddr, c, nil)
 				require.NoError(t, err)
@@ -57,6 +57,8 @@ func TestV2KeysInADataDirectory(t *testing.T) {
 
 			want, got := treeAfterExpiry(t, debian, dir, ends), treeAfterExpiry(t, own, copied, ends)
 			require.Equal(t, want, got, "our server must have the same tree as Debian's etcd")
+
+			// The keys in /short have expired, but /long has not. The v2 store keeps the keys of clients under /1.
 			require.Equal(t, expiringNodes, strings.Count(got.text, `{"action":"expire"`))
 			require.NotContains(t, got.text, `"Path":"/1/short/`)
 			require.Contains(t, got.text, `"Path":"/1/long"`)
@@ -163,13 +165,15 @@ func readV2Tree(dir string) (tree v2Tree, err error) {
 // have the same tree and the same events.
 func TestV2TrafficInAMixedCluster(t *testing.T) {
 	reference(t)
+
+	// Each letter is a member: o runs our server, and d runs Debian's etcd.
 	for _, makes := range []string{"odd", "ood"} {
 		t.Run(makes, func(t *testing.T) {
 			t.Parallel()
 			c := startCluster(t, makes, "--snapshot-count", "20")
 			v := c.v2Clients(rand.New(rand.NewPCG(*modelSeed, 5)))
 			leader := c.makeLeader(oursKind)
-			v.work(60)
+			v.work(60) // This sends 60 random requests.
 			c.restart(leader)
 			v.work(30)
 			v.expireUnderOurLeader()

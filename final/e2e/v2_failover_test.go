@@ -26,13 +26,14 @@ const (
 //
 // The test calls the watcher's Next again after every error, as a program would.
 func TestV2Failover(t *testing.T) {
+	// The cluster has either three members of ours (o) or three of Debian's (d).
 	for _, makes := range []string{"ooo", "ddd"} {
 		t.Run(makes, func(t *testing.T) {
 			t.Parallel()
 			c := startCluster(t, makes, "--enable-v2")
 			traffic := startV2Traffic(c)
 			for _, m := range c.Members() {
-				traffic.await(40)
+				traffic.await(40) // Wait until 40 more sets have succeeded.
 				m.Kill()
 				traffic.await(40)
 				require.NoError(t, m.Start())

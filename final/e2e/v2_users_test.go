@@ -50,6 +50,10 @@ var newV2Cluster = [][3]string{
 // Debian's etcd and our server alternate on one data directory. Each must accept the users that the
 // other has created, and be able to change them. The turns cover both clean stops and kills, with the
 // users either in the log or in a snapshot.
+//
+// The requests in newV2Cluster create the key /k, a role "reader" that may read it, and root with the password p0.
+// They also enable authentication. Each turn then checks the earlier users, adds a reader, and changes root's
+// password.
 func TestV2UsersInADataDirectory(t *testing.T) {
 	debian, own := reference(t), ours(t)
 	for _, order := range [][]string{{own, debian}, {debian, own}} {
@@ -95,14 +99,16 @@ func TestV2UsersInADataDirectory(t *testing.T) {
 // doneBefore matches the response to a change that was sent again because the first response was lost.
 var doneBefore = regexp.MustCompile(`^409 .*(already (exists|enabled)|ungranted)`)
 
-// A change to the users through one member takes effect on all members. The expected response is given as a
-// prefix, so "20" accepts both 200 and 201.
+// A change to the users through one member takes effect on all members, whether they are ours (o) or Debian's (d).
+// The requests in newV2Cluster create the key /k, a role "reader" that may read it, and root with the password p0.
+// They also enable authentication. The expected response is given as a prefix, so "20" accepts both 200 and 201.
 func TestV2UsersInAMixedCluster(t *testing.T) {
 	t.Parallel()
 	reference(t)
 	c := startCluster(t, "odo", "--enable-v2")
 	// answered repeats a request until the member gives the expected response. It has to retry because
-	// the member may be behind or have no leader.
+	// the member may be behind or have no leader. It also accepts doneBefore, the conflict that a retry
+	// gets if an earlier attempt has succeeded.
 	answered := func(m *localcluster.Member, want, user, method, path, body string) {
 		t.Helper()
 		what := fmt.Sprintf("%s %s by %q at %s is answered with %s", method, path, user, m.Name, want)

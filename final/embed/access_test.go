@@ -81,6 +81,9 @@ func (w web) enableV2() {
 
 // Changing the membership must be restricted, because a new member receives all keys and all password
 // hashes.
+//
+// enableV3 returns the tokens of root and of an ordinary user. The v2 requests carry no credentials and get 401.
+// The v3 requests come from the ordinary user and get 403.
 func TestOnlyRootChangesTheMembersThroughAnyAPI(t *testing.T) {
 	w := newWeb(t)
 	root, other := w.enableV3()
@@ -99,6 +102,9 @@ func TestOnlyRootChangesTheMembersThroughAnyAPI(t *testing.T) {
 
 // Without authentication, anyone may change the log level. With v2 authentication, only the root user of v2 may do
 // so. Once v3 authentication is on as well, only the token of the v3 root user is accepted.
+//
+// The second argument of expect is a v2 "user:password", a v3 token, or empty for an anonymous request. Both al
+// and other are ordinary users.
 func TestOnlyRootChangesTheLogLevel(t *testing.T) {
 	w := newWeb(t)
 	const request, body = "PUT /config/local/log", `{"Level":"ERROR"}`
@@ -119,7 +125,7 @@ func TestOnlyRootChangesTheLogLevel(t *testing.T) {
 func TestAV2WatchEndsWithItsPermission(t *testing.T) {
 	w := newWeb(t)
 	before := w.send("", "GET /v2/keys/k?wait=true", "")
-	w.enableV2()
+	w.enableV2() // This creates root and al, whose role "reader" may read /k.
 	stream := bufio.NewReader(w.send("al:p", "GET /v2/keys/k?wait=true&stream=true", "").Body)
 	w.expect(201, "root:p", "PUT /v2/keys/k?value=public", "")
 	event, err := stream.ReadString('\n')

@@ -54,7 +54,7 @@ func TestParseURLs(t *testing.T) {
 	}
 }
 
-// Each error must be a single line that names the flag.
+// Each case makes one mistake in the default configuration. The error must be a single line that describes it.
 func TestValidateNamesTheMistake(t *testing.T) {
 	for _, c := range []struct {
 		name    string
@@ -133,6 +133,8 @@ func TestAdvertisedPeerURLsMustMatchTheInitialCluster(t *testing.T) {
 	require.NoError(t, checkNewMember(t, c))
 }
 
+// serverConfig must pass on the settings that the test changes, and also InitialElectionTickAdvance, which is true
+// by default. The first assertion checks another default.
 func TestSettingsReachTheMember(t *testing.T) {
 	c := NewConfig()
 	require.Equal(t, 10*time.Minute, c.ExperimentalWatchProgressNotifyInterval)
@@ -148,6 +150,8 @@ func TestSettingsReachTheMember(t *testing.T) {
 
 // A port that is listed with both http and https is opened only once. Port 0 is an exception, because it
 // stands for a different port each time.
+//
+// For each list of URLs, once has the URLs to listen on, and mixed has the addresses that serve both schemes.
 func TestAPortWithBothSchemesIsOpenedOnce(t *testing.T) {
 	for given, want := range map[string]struct {
 		once  string

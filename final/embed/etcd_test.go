@@ -247,6 +247,7 @@ func TestBadInput(t *testing.T) {
 		{"ignore_value of a key that does not exist", put(&pb.PutRequest{Key: []byte("none"), IgnoreValue: true}),
 			codes.InvalidArgument, "etcdserver: key not found"},
 		{"a lease that does not exist", put(lease), codes.NotFound, "etcdserver: requested lease not found"},
+		// The value is exactly 1.5 MiB, so the whole request is slightly larger.
 		{"over 1.5 MiB", put(&pb.PutRequest{Key: []byte("k"), Value: big}),
 			codes.InvalidArgument, "etcdserver: request is too large"},
 		{"over 2 MiB", put(&pb.PutRequest{Key: []byte("k"), Value: append(big, big...)}),
@@ -295,7 +296,7 @@ func TestRestartKeepsEverything(t *testing.T) {
 	cfg.InitialCluster = "default=http://other.example:1" // ignored: the data directory has the members
 	c = dial(t, running(t, cfg))
 	require.Equal(t, "v19", c.get(t, "k19"))
-	require.EqualValues(t, 22, c.put(t, "more", "").Header.Revision)
+	require.EqualValues(t, 22, c.put(t, "more", "").Header.Revision) // The 20 puts made revisions 2 to 21.
 }
 
 func TestTheInitialClusterMustNameTheMemberOnlyAtItsFirstStart(t *testing.T) {
@@ -309,7 +310,7 @@ func TestTheInitialClusterMustNameTheMemberOnlyAtItsFirstStart(t *testing.T) {
 	dial(t, running(t, &stale)).put(t, "k", "v")
 }
 
-// etcd 3.4 also serves the v3 API on its peer port. etcd 3.6 has stopped doing so.
+// Our server must not serve the v3 API on its peer port. etcd 3.4 does serve it there, but etcd 3.6 has stopped.
 func TestThePeerPortServesNoClients(t *testing.T) {
 	e := running(t, config(t.TempDir()))
 	conn, err := grpc.NewClient(e.Peers[0].Addr().String(), grpc.WithTransportCredentials(insecure.NewCredentials()))
@@ -363,6 +364,8 @@ func TestCloseKeepsAcknowledgedWrites(t *testing.T) {
 	}
 }
 
+// The client port, which serves gRPC, also answers HTTP requests for the version, the health, the metrics and the
+// profiles. The peer port reports the version, but not the health.
 func TestHTTPAndGRPCShareAPort(t *testing.T) {
 	cfg := config(t.TempDir())
 	cfg.EnablePprof = true

@@ -36,8 +36,8 @@ func TestConfigFromFile(t *testing.T) {
 	require.ErrorContains(t, err, "--discovery-srv")
 }
 
-// etcd 3.4 or 3.7 starts with each of these values. Templates produce the empty ones, and operators use
-// zero or a huge number to turn a limit off.
+// Our server must start with these unusual values. etcd 3.4 or 3.7 starts with each of them, except where noted.
+// Templates produce the empty ones, and operators use zero or a huge number to turn a limit off.
 func TestUnusualValuesThatEtcdAcceptsAreAccepted(t *testing.T) {
 	cfg := config(t.TempDir())
 	require.NoError(t, cfg.FlagSet().Parse([]string{
@@ -58,5 +58,7 @@ func TestUnusualValuesThatEtcdAcceptsAreAccepted(t *testing.T) {
 
 	e := running(t, cfg)
 	dial(t, e).put(t, "a", "1")
+
+	// A cost of 0 is out of range, so the default replaces it.
 	require.Equal(t, auth.DefaultBcryptCost, e.Server.Cfg.BcryptCost)
 }

@@ -14,8 +14,8 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// An attempt to sign in with a name of one megabyte must not flood the log. No user or role can have such
-// a name, because the database limits the size of its keys.
+// The name of a user or a role may have at most 32,768 bytes, because the database limits the size of its keys. A
+// client can still try to sign in with a name of one megabyte, and that attempt must not flood the log.
 func TestLongNamesFromClientsAreTruncatedInTheLog(t *testing.T) {
 	var log bytes.Buffer
 	cfg := config(t.TempDir())

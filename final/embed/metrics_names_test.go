@@ -13,7 +13,7 @@ import (
 )
 
 // Dashboards and alerts for etcd depend on the names, types and labels of its metrics. A metric without
-// labels must exist from the start, with the value 0, so that alerts can find it.
+// labels must have a sample from the start, so that alerts can find it.
 func TestMetricsMatchEtcd(t *testing.T) {
 	cfg := config(t.TempDir())
 	cfg.Metrics = MetricsExtensive

@@ -13,6 +13,9 @@ import (
 
 // A member can have one port for metrics and probes, and another for the HTTP requests of clients. Each
 // port serves only its own paths.
+//
+// Here, watchers is the port for metrics and probes. The host column overrides the Host header. Only the port for
+// clients checks that header against HostWhitelist, and refuses other hosts with 421.
 func TestSeparatePortsForMetricsAndHTTP(t *testing.T) {
 	cfg := config(t.TempDir())
 	cfg.ListenMetricsUrls, cfg.ListenClientHttpUrls = mustURLs("http://127.0.0.1:0"), mustURLs("http://127.0.0.1:0")

@@ -47,7 +47,8 @@ func TestTokensAndPathsOfNewerClients(t *testing.T) {
 	}
 }
 
-// The test names the compressor instead of importing its package, which would register it for the server too.
+// The server must accept calls that are compressed with gzip. The test does not import the gzip compressor. That
+// import would register it for the whole process, and so hide a missing import in the server.
 func TestCallsMayBeCompressed(t *testing.T) {
 	c := dial(t, running(t, config(t.TempDir())))
 	compressed := grpc.UseCompressor("gzip")

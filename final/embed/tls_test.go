@@ -67,6 +67,9 @@ func TestClientsPresentCertificates(t *testing.T) {
 	status, protocol, text := get(t, good, url+"/health", "")
 	require.Equal(t, []string{"200 OK", "HTTP/2.0"}, []string{status, protocol})
 	require.Contains(t, text, "true")
+
+	// The gateway forwards this request to the gRPC server of the same member. Only the client needs a
+	// certificate.
 	_, _, text = get(t, good, url+"/v3/kv/range", `{"key":"aw=="}`)
 	require.Contains(t, text, `"value":"dg=="`, "the JSON gateway needs no certificate to reach its own server")
 
@@ -162,7 +165,8 @@ func TestAClientCertificateIdentifiesAUser(t *testing.T) {
 	require.NotEqual(t, "200 OK", status, text)
 }
 
-// With automatic TLS, a member creates its own certificates, and uses them again after a restart.
+// With automatic TLS, a member creates its own certificates in its data directory. It must serve clients over TLS,
+// also after a restart.
 func TestAutoTLS(t *testing.T) {
 	c := secured(t)
 	c.ClientAutoTLS, c.PeerAutoTLS = true, true

@@ -12,6 +12,8 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 )
 
+// The flag changes the server version that clients see. Peers still see 3.4.45, the version that this server
+// normally reports, and the cluster version stays 3.4.0 for everyone.
 func TestOnlyClientsSeeTheEmulatedVersion(t *testing.T) {
 	cfg := config(t.TempDir())
 	require.NoError(t, cfg.FlagSet().Parse([]string{"--emulated-etcd-version", "3.6.14"}))

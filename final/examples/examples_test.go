@@ -18,9 +18,9 @@ import (
 	_ "insideetcd/final/examples/playground"
 )
 
-// TestExamplesPrintWhatTheirGuideShows runs each example without arguments. Every example loses the
-// leader of its cluster along the way, and fails if its result is wrong. The lines that the guides show
-// must be printed in the same order.
+// TestExamplesPrintWhatTheirGuideShows runs each example without arguments. Every example stops the leader of its
+// cluster along the way, and fails if its result is wrong. The lines that the READMEs show must be printed in the
+// same order. In a README, a line with only "…" stands for omitted output.
 func TestExamplesPrintWhatTheirGuideShows(t *testing.T) {
 	testenv.Long(t)
 	sources, err := filepath.Glob("*/main.go")

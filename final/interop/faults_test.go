@@ -64,9 +64,9 @@ var clusterFaults = []struct {
 	}},
 }
 
-// The official client and ours run the scenario faults at the same time, on the same cluster, so that
-// they live through the very same fault. Whenever the official client keeps all of its leases, locks,
-// places in a queue and events, ours must keep them too.
+// The official client and ours run the scenario named "faults" at the same time, on the same cluster, so that they
+// live through the very same fault. Whenever the official client keeps all of its leases, locks, places in a queue
+// and events, ours must keep them too. With -faults.ttl, the results are only logged.
 func TestClientsUnderFaults(t *testing.T) {
 	testenv.Long(t)
 	official, ours := goBuild(t, ".", scenarios), Build(t, importsV3, scenarios, officialRecipes, officialKubernetes)

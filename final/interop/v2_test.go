@@ -48,8 +48,8 @@ var typeDiffers = map[string]string{
 	"Client.GetVersion": "the official one returns a type of another module of etcd",
 }
 
-// Our client must have every exported name of the official one, with the same type. It may have
-// additional names.
+// Our client must have every exported name of the official one, with the same type, except for the names in
+// typeDiffers. It may have additional names.
 func TestV2ProgramsCompileWithTheOtherImport(t *testing.T) {
 	names := Load(t, importsV2, officialV2, ourV2)
 	for name, want := range names[officialV2] {
@@ -57,6 +57,8 @@ func TestV2ProgramsCompileWithTheOtherImport(t *testing.T) {
 			require.Equal(t, want, names[ourV2][name], name)
 		}
 	}
+
+	// The comparison would prove nothing if Load had found hardly any names.
 	require.Greater(t, len(names[officialV2]), 150)
 	t.Logf("%d names, fields and methods", len(names[officialV2]))
 }

@@ -14,7 +14,8 @@ import (
 var packages = []string{"", "/concurrency", "/mirror", "/namespace", "/naming/endpoints", "/naming/resolver"}
 
 // Our client must have every exported name, field and method of the official one, with the same type,
-// except for those listed in different. It may have additional names.
+// except for those that knownDifferences returns. It may have additional names. The map met records which
+// known differences were found, so that an outdated one fails the test.
 func TestV3ProgramsCompileWithTheOtherImport(t *testing.T) {
 	var paths []string
 	for _, p := range packages {

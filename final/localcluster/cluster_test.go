@@ -18,6 +18,8 @@ func (c *Cluster) flows(from, to string) bool {
 	return c.links.pass(pair{from, to}, gone)
 }
 
+// Partition cuts a member off from all others, and Rejoin ends that. Data flows between two members only if neither
+// of them is partitioned.
 func TestPartitionsAreHealedIndependently(t *testing.T) {
 	c := threeMembers()
 	c.Partition("m2")

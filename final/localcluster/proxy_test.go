@@ -68,6 +68,7 @@ func connectAs(t *testing.T, p *proxy, header string) (net.Conn, *bufio.Reader) 
 	}
 }
 
+// The proxy is in front of m2, which echoes what it receives. The IDs a1 and a3 belong to m1 and m3.
 func TestACutLinkHoldsDataUntilItIsHealed(t *testing.T) {
 	p, links := behindProxy(t)
 	m1, from1 := connectAs(t, p, "X-Server-From: a1")
@@ -173,6 +174,8 @@ func TestSenderOfARequest(t *testing.T) {
 	}
 }
 
+// When a member's process exits, its proxy is reset. A peer that reads from an open connection must then get an
+// error.
 func TestAMemberThatDiesBreaksItsConnections(t *testing.T) {
 	p, _ := behindProxy(t)
 	_, from1 := connectAs(t, p, "X-Server-From: a1")

@@ -9,9 +9,9 @@ import (
 	"insideetcd/ch05-wal-snap/sim/simdisk"
 )
 
-// PROTOCOL.md guarantees that a sync persists the data of its file, and all earlier changes to file names. The
-// power fails after two of the three syncs have completed, so the rename and both writes must survive. The removal
-// is still waiting for the third sync, and must not have happened.
+// PROTOCOL.md guarantees that a sync persists the data of its file, and all earlier changes to file names. A sync
+// holds back all later operations until EndSync completes it. The power fails after two of the three syncs, so the
+// rename and both writes must survive, and the removal must not have happened.
 func TestSyncPersistsItsFileAndAllEarlierNames(t *testing.T) {
 	for seed := range uint64(50) {
 		disk := simdisk.New(seed)

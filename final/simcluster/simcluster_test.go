@@ -28,7 +28,8 @@ var (
 	seedCount = flag.Uint64("seeds", 0, "the number of seeds that TestSeeds runs")
 )
 
-// One member falls so far behind that it needs a snapshot, and then all members lose power.
+// Member m1 is cut off until it is so far behind that it must install a snapshot. Then all members lose power and
+// restart. Meanwhile clients send requests, and simulate fails the test if their history violates a guarantee.
 func TestAClusterRecoversFromAPartitionAndAPowerCut(t *testing.T) {
 	conditions := Conditions{
 		Members:   3,
@@ -46,6 +47,7 @@ func TestAClusterRecoversFromAPartitionAndAPowerCut(t *testing.T) {
 	v := simulate(t, conditions, t.TempDir(), func(c *Cluster) (err error) {
 		heal := c.cut(c.routesOf("m1")...)
 		time.Sleep(3 * time.Second)
+		// Close m1's connections, so that the messages that were held back are lost.
 		c.Reset("m1")
 		heal()
 		time.Sleep(2 * time.Second)
@@ -62,6 +64,7 @@ func TestAClusterRecoversFromAPartitionAndAPowerCut(t *testing.T) {
 		}
 		return err
 	})
+	// The function above, which simulate names "script", was the only fault, and the clients made progress.
 	require.Equal(t, map[string]int{"script": 1}, v.Faults)
 	require.Greater(t, v.Answered, 100)
 }
@@ -69,9 +72,10 @@ func TestAClusterRecoversFromAPartitionAndAPowerCut(t *testing.T) {
 // evidenceVariable is set for the process that runs one seed. It names the directory for the evidence.
 const evidenceVariable = "SIMCLUSTER_EVIDENCE"
 
-// TestSeeds is the search for bugs. Each seed runs in a process of its own, so that a panic in a member fails
-// only that seed. One thread is enough for it, and is much cheaper than several.
+// TestSeeds searches for bugs by simulating one cluster for each seed. Each seed runs in a child process, so that a
+// panic in a member fails only that seed. A child gets one thread, which is enough and is much cheaper than several.
 func TestSeeds(t *testing.T) {
+	// Only a child process has this variable. It names the directory for the child's log and history.
 	if evidence := os.Getenv(evidenceVariable); evidence != "" {
 		simulate(t, Choose(*firstSeed), evidence, nil)
 		return

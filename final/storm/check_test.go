@@ -73,6 +73,10 @@ func (s *story) sendToWatch(r *pb.WatchResponse) {
 // Each case continues a history in which the key a was put twice, at revisions 2 and 3. If want is empty, the
 // checker must find nothing. Otherwise, want is a regular expression for the first violation, which must also be
 // able to draw itself.
+//
+// The cases falsify the history by editing its records. Shortening s.operations hides a request but keeps its
+// effect. Requests are one second apart, so s.expire(ttl) grants a lease at 2s and lets it end at 4.001s. A value of
+// the key register starts with the writer's fencing token. The watch has seen revisions 2 and 3, and needs 4 next.
 func TestTheCheckerReportsOnlyRealViolations(t *testing.T) {
 	for name, c := range map[string]struct {
 		play func(*story)

@@ -24,6 +24,8 @@ func useProxy(t *testing.T, handler http.HandlerFunc) {
 	t.Setenv("GOFLAGS", "-modcacherw")
 }
 
+// The module proxy serves a forged copy of etcd, which does not match the hash in modules.sum. The copy must not
+// reach the cache.
 func TestADownloadWithTheWrongHashIsRejected(t *testing.T) {
 	useProxy(t, func(w http.ResponseWriter, r *http.Request) {
 		switch path.Ext(r.URL.Path) {
@@ -58,6 +60,7 @@ func TestOnlyDownloadAsksTheProxy(t *testing.T) {
 	assert.ErrorContains(t, err, "502 Bad Gateway")
 }
 
+// The source serves the directory book under the name v3.3.8. The file private lies outside that directory.
 func TestASourceOpensNothingOutsideItsModules(t *testing.T) {
 	cache := t.TempDir()
 	book := filepath.Join(cache, "book")
@@ -117,7 +120,7 @@ func TestTheSavedRecordingsShowTheirEvents(t *testing.T) {
 		return found
 	}
 
-	// There are two recordings of each event in the table, and two of the idle cluster.
+	// Each event in the table, and the idle cluster, has one recording of a leader and one of a follower.
 	assert.Len(t, Saved(), 2*(len(typical)+1))
 	for event, place := range typical {
 		assert.True(t, ran(event, place.file, place.line), event)

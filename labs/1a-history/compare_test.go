@@ -9,6 +9,8 @@ import (
 
 // Task 1A.4: evaluating the compares of a transaction.
 
+// In the example store, a has version 3, c has version 1, and b has been deleted. A compare on a range holds only if
+// it holds for every existing key in the range.
 func TestACompareHoldsForEveryKey(t *testing.T) {
 	s := example(t)
 	for _, c := range []struct {
@@ -26,6 +28,8 @@ func TestACompareHoldsForEveryKey(t *testing.T) {
 	}
 }
 
+// In the example store, a exists and b has been deleted. The version of a missing key counts as 0, but any compare
+// of its value fails, even "not equal".
 func TestAMissingKeyHasZerosButNoValue(t *testing.T) {
 	s := example(t)
 	succeeded := s.succeeds(lang.Text{EN: "version of b = 0", ZH: "b的version = 0"}, versionIs("b", "", 0))

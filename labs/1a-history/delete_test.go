@@ -9,8 +9,9 @@ import (
 
 // Task 1A.3: deleting keys.
 
-// A delete that finds no key adds no revision. Any other delete adds exactly one, however many keys it removes.
-// The example store starts with six changes, so the new ones are those from index 6 on.
+// A delete that finds no key adds no revision. Any other delete adds exactly one, however many keys it removes. The
+// example store is at revision 6, with the keys a and c. Its history has six changes, so the new ones are those from
+// index 6 on.
 func TestADeleteAddsOneRevision(t *testing.T) {
 	s := example(t)
 	s.delete("b", "")
@@ -26,6 +27,8 @@ func TestADeleteAddsOneRevision(t *testing.T) {
 		"7 DELETE a, 7 DELETE c", changes((*s.history())[6:]))
 }
 
+// The example store is at revision 6, with the keys a and c. The first delete removes both, and the second finds
+// nothing left to remove.
 func TestADeleteReportsWhatItDeleted(t *testing.T) {
 	s := example(t)
 	r := s.delete("a", "z")

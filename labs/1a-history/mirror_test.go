@@ -40,7 +40,8 @@ func TestWatchesAgreeWithReads(t *testing.T) {
 		}
 	})
 
-	// Random runs may miss the lab's central rule, so the checkpoint also tests that rule directly.
+	// Random runs may miss a request that changes several keys in one revision, so the checkpoint also tests that
+	// directly.
 	TestThePutsOfATransactionHaveOneRevision(t)
 	TestADeleteAddsOneRevision(t)
 }

@@ -11,6 +11,8 @@ import (
 
 // Task 1A.2: writing a key.
 
+// A generation is the life of a key from its creation to its deletion. The example store is at revision 6. In it, a
+// was created at revision 2 and has version 3, b has been deleted, and d has never existed.
 func TestAPutBeginsOrContinuesAGeneration(t *testing.T) {
 	s := example(t)
 	s.put("d", "x")
@@ -74,6 +76,8 @@ func TestAPutReportsItsRevisionAndPrevKv(t *testing.T) {
 	expect(s, ruleResponse, "PrevKv", "none", show(r.PrevKv))
 }
 
+// In the example store, a has the value z and no lease. The last put sets neither IgnoreValue nor IgnoreLease, so it
+// replaces the value and drops the lease.
 func TestAPutCanKeepValueOrLease(t *testing.T) {
 	s := example(t)
 	state := func() string {

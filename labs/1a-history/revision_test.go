@@ -9,6 +9,8 @@ import (
 
 // Task 1A.1: deciding which revisions can be read.
 
+// The example store is at revision 6, and its first change put a = x at revision 2. A read at revision 0 returns the
+// current keys.
 func TestTheFutureCannotBeRead(t *testing.T) {
 	s := example(t)
 	expect(s, ruleFuture, lang.Text{EN: "keys at revision 2", ZH: "revision 2時的鍵"},
@@ -17,6 +19,7 @@ func TestTheFutureCannotBeRead(t *testing.T) {
 	expect(s, ruleFuture, lang.Text{EN: "keys at revision 7", ZH: "revision 7時的鍵"}, model.ErrFutureRev, s.read(7))
 }
 
+// In the example store, revision 2 put a = x, and revision 3 put a = y.
 func TestTheCompactRevisionCanBeRead(t *testing.T) {
 	s := example(t)
 	s.compact(3)

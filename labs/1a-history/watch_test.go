@@ -10,6 +10,8 @@ import (
 
 // Task 1A.5: computing a watch's events from the history.
 
+// In the example store, a was put at revisions 2, 3 and 5. Revision 4 put c and then b, and revision 6 deleted b.
+// The arguments of watch are a key, the end of the range (empty for a single key), and the start revision.
 func TestAWatchGetsTheChangesOfItsKeys(t *testing.T) {
 	s := example(t)
 	expect(s, ruleEvents, labelEvents, "3 PUT a, 5 PUT a", changes(s.events(s.watch("a", "", 3))))
@@ -32,6 +34,8 @@ func TestAWatcherAdvances(t *testing.T) {
 	}
 }
 
+// A watch may start at the compact revision, which is 6 here and deleted b. A watch that starts at 5 gets an error
+// and does not advance.
 func TestACompactionEndsAWatchThatIsBehind(t *testing.T) {
 	s := example(t)
 	s.compact(6)
@@ -43,12 +47,13 @@ func TestACompactionEndsAWatchThatIsBehind(t *testing.T) {
 	expect(s, ruleEnded, "Next", 5, w.Next)
 }
 
-// An event has a PrevKv only if the watch asks for it, the key existed before the event, and the revision before
-// the event has not been compacted.
+// An event has a PrevKv only if the watch asks for it, the key existed before the event, and the revision before the
+// event has not been compacted. In the example store, a was put at revisions 2, 3 and 5, and b was put at 4 and
+// deleted at 6.
 func TestAnEventHasThePreviousValue(t *testing.T) {
 	s := example(t)
-	// previous returns the PrevKv of a new watch's first event. It also checks that the event shares no
-	// memory with the history.
+	// previous watches key from the given revision, and returns the PrevKv of the first event. The watch asks for
+	// PrevKv if wanted is true. The function also checks that the event shares no memory with the history.
 	previous := func(key string, from int64, wanted bool) string {
 		t.Helper()
 		w := s.watch(key, "", from)

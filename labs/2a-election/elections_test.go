@@ -16,10 +16,11 @@ import (
 func TestElections(t *testing.T) {
 	seeds.Each(40, 12, func(seed uint64, tried int) {
 		c := clusters.Plain(sim.Draw("paper", 3+int(seed%5), seed))
+		// The last argument is the section of the book that a failure message cites.
 		clusters.Play(t, paperengine.Engine{}, c, tried, "2.1")
 	})
 
-	// Random runs may miss the lab's central rule, so the checkpoint also tests that rule directly.
+	// Random runs may miss a vote that is granted wrongly, so the checkpoint also tests that directly.
 	TestOneVotePerTerm(t)
 	TestOnlyAnUpToDateLogGetsTheVote(t)
 }

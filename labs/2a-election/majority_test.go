@@ -14,6 +14,7 @@ import (
 
 // Task 2A.3: counting votes and becoming leader.
 
+// Server 1 starts in term 3 and campaigns for term 4. The other servers then vote for it, one at a time.
 func TestAMajorityElectsALeader(t *testing.T) {
 	for n := 2; n <= 7; n++ {
 		t.Run(fmt.Sprintf("%d servers", n), func(t *testing.T) {
@@ -34,7 +35,8 @@ func TestAMajorityElectsALeader(t *testing.T) {
 	}
 }
 
-// The candidate needs three of five votes. Neither a repeated vote from server 4 nor a refusal brings it closer.
+// The candidate needs three of five votes. Neither a repeated vote from server 4 nor a refusal brings it closer. The
+// call vote(from, granted) delivers a reply to the candidate.
 func TestEachServerCountsOnce(t *testing.T) {
 	s := start(t, 5)
 	s.Receive(2, 1, &paper.AppendEntries{})
@@ -53,8 +55,9 @@ func TestEachServerCountsOnce(t *testing.T) {
 		paper.Leader, s.Status().Role)
 }
 
-// A new leader appends an empty entry and sends it to both followers. It assumes that their logs end where its
-// own log ended before the election, but does not count any of their entries as matching yet.
+// The server has two entries of term 1, and wins term 2. As the new leader, it appends an empty entry and sends it
+// to both followers. It assumes that their logs end where its own log ended before the election, but does not count
+// any of their entries as matching yet.
 func TestTheFirstEntryOfALeaderIsEmpty(t *testing.T) {
 	s := start(t, 3, servers.WithLog(1, 1))
 	s.campaigns(1)
@@ -116,8 +119,9 @@ func (s *server) read() {
 	require.NoError(s.T, s.Read(1))
 }
 
-// With CheckQuorum, a leader steps down if it does not hear from a majority for an election timeout. The ticks
-// that passed before the election must not count toward that timeout.
+// With CheckQuorum, a leader steps down if it does not hear from a majority for an election timeout. The ticks that
+// passed before the election must not count toward that timeout. The constant shortest is the minimum election
+// timeout, in ticks.
 func TestANewLeaderDoesNotStepDownEarly(t *testing.T) {
 	s := start(t, 3, servers.InTerm(1), withCheckQuorum)
 	s.Ticks(shortest)
@@ -126,6 +130,8 @@ func TestANewLeaderDoesNotStepDownEarly(t *testing.T) {
 	expect(s, ruleHeard, labelRole, paper.Leader, s.Status().Role)
 }
 
+// The log has two committed entries, so the new leader's empty entry is entry 3. The call acknowledge(i) has a
+// follower acknowledge the log up to i, and returns the number of reads that the leader answers.
 func TestAReadWaitsForTheEmptyEntry(t *testing.T) {
 	s := start(t, 3, servers.WithLog(1, 1))
 	s.Receive(2, 1, &paper.AppendEntries{PrevLogIndex: 2, PrevLogTerm: 1, LeaderCommit: 2})
@@ -152,6 +158,7 @@ func TestASecondLeadershipResetsThePeers(t *testing.T) {
 	})
 
 	s.read()
+	// This reply commits the new empty entry, but it responds to a heartbeat from before the read.
 	s.Receive(2, 4, &paper.AppendEntriesReply{Success: true, MatchIndex: 2, Stamp: paper.Stamp{Round: 1}})
 	expect(s, rulePeers, lang.Text{
 		EN: "reads answered without a reply to a later heartbeat",

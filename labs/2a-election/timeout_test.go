@@ -10,6 +10,8 @@ import (
 
 // Task 2A.1: starting an election.
 
+// Server 1 has a log with the terms 1, 1, 2, so it starts in term 2. At its timeout, it enters term 3, votes for
+// itself, and asks the other two servers for their votes.
 func TestAFollowerWithoutALeaderCampaigns(t *testing.T) {
 	s := start(t, 3, servers.WithLog(1, 1, 2))
 	s.Ticks(timeout - 1)
@@ -53,6 +55,8 @@ func TestACandidateTriesAgain(t *testing.T) {
 	expect(s, ruleAgain, labelVoteRequestsTo, []uint64{2, 3, 4, 5}, servers.Receivers(asked))
 }
 
+// With PreVote, a server that times out sends only pre-vote requests. It stays in term 1, and its vote stays 0,
+// which means nobody.
 func TestPreVoteComesFirst(t *testing.T) {
 	s := start(t, 3, servers.WithLog(1), func(c *paper.Config, _ *paper.Stored) { c.PreVote = true })
 	s.Ticks(timeout)

@@ -16,6 +16,8 @@ import (
 // does not fail the tests of other rules.
 var newer = &paper.RequestVote{LastLogIndex: 1, LastLogTerm: 1}
 
+// The call answer(from, term, request) asks server 1 for its vote, and the request newer comes from a candidate
+// whose log is ahead of server 1's.
 func TestOneVotePerTerm(t *testing.T) {
 	s := start(t, 5, servers.InTerm(7))
 	granted, _ := s.answer(3, 7, newer)
@@ -34,6 +36,8 @@ func TestOneVotePerTerm(t *testing.T) {
 	expect(s, ruleOneVote, what, true, granted)
 }
 
+// The call answer(from, term, request) asks server 1 for its vote, and the request newer comes from a candidate
+// whose log is ahead of server 1's.
 func TestEachTermHasItsOwnVote(t *testing.T) {
 	s := start(t, 5, servers.InTerm(7))
 	s.answer(3, 7, newer)
@@ -43,6 +47,8 @@ func TestEachTermHasItsOwnVote(t *testing.T) {
 	expect(s, ruleNewTerm, labelVote, 2, s.Status().VotedFor)
 }
 
+// Server 3 asks for a vote in term 2, and its log is up to date. The reply must wait until that term and vote are on
+// disk.
 func TestAVoteIsSavedBeforeItIsSent(t *testing.T) {
 	s := start(t, 3, servers.InTerm(1))
 	s.Output()
@@ -57,6 +63,7 @@ func TestAVoteIsSavedBeforeItIsSent(t *testing.T) {
 	expect(s, ruleSaved, lang.Text{EN: "saved", ZH: "落盤的任期和投票"}, paper.HardState{CurrentTerm: 2, VotedFor: 3}, saved)
 }
 
+// In each case, mine lists the terms of the voter's entries, and want says whether the voter grants the request.
 func TestOnlyAnUpToDateLogGetsTheVote(t *testing.T) {
 	for _, c := range []struct {
 		reason      lang.Text
@@ -105,6 +112,10 @@ func TestGrantingAVoteResetsTheTimer(t *testing.T) {
 	expect(s, ruleTimer, labelRole, paper.Follower, s.Status().Role)
 }
 
+// The server refuses server 3 twice: first because the log of server 3 is empty, and then because server 2 already
+// has the vote. Three ticks pass before each request, and must still be on the timer afterward. The vote for server
+// 2 resets the timer in between.
+//
 // This test reads the timer's private field, because letting the timer expire would need task 2A.1.
 func TestRefusingAVoteDoesNotResetTheTimer(t *testing.T) {
 	s := start(t, 3, servers.WithLog(1))
@@ -125,7 +136,8 @@ func TestRefusingAVoteDoesNotResetTheTimer(t *testing.T) {
 }
 
 // With CheckQuorum, a server refuses its vote for a minimum election timeout after it has heard from a leader. A
-// vote that it has already granted is still granted again if the same candidate repeats the request.
+// vote that it has already granted is still granted again if the same candidate repeats the request. Here server 2
+// is the leader, and server 3 is the candidate.
 func TestNoVoteWhileALeaderIsActive(t *testing.T) {
 	s := start(t, 3, servers.InTerm(2), withCheckQuorum)
 	s.Receive(2, 2, &paper.AppendEntries{})

@@ -12,9 +12,10 @@ import (
 // TestReplication is the lab's checkpoint. It runs whole clusters in virtual time, with faults and snapshots.
 func TestReplication(t *testing.T) {
 	seeds.Each(20, 8, func(seed uint64, tried int) {
+		// The last argument is the section of the book that a failure message cites.
 		clusters.Play(t, paperengine.Engine{}, sim.Draw("paper", 3+int(seed%3), seed), tried, "2.2")
 	})
 
-	// Random runs may miss the lab's central rule, so the checkpoint also tests that rule directly.
+	// Random runs may miss the case in Figure 8 of the Raft paper, so the checkpoint also tests that directly.
 	TestFigure8(t)
 }

@@ -9,7 +9,8 @@ import (
 
 // Task 2B.1: deciding when an entry is committed.
 
-// The leader's empty entry is committed as soon as a majority has it, and no earlier.
+// The leader's empty entry is committed as soon as a majority has it, and no earlier. The arguments of Acknowledge
+// are the follower, the last index that it has, and the round of heartbeats.
 func TestAMajorityCommits(t *testing.T) {
 	for n := 1; n <= 5; n++ {
 		s := leader(t, n)
@@ -29,6 +30,8 @@ func TestAMajorityCommits(t *testing.T) {
 	s.expectCommit(ruleMajority, 2)
 }
 
+// Server 2 acknowledges the leader's empty entry, which is entry 1. That makes a majority of the three servers only
+// once the leader has saved the entry too.
 func TestTheLeaderCountsOnlyWhatItHasSaved(t *testing.T) {
 	s := start(t, 3)
 	s.Lead()
@@ -40,8 +43,10 @@ func TestTheLeaderCountsOnlyWhatItHasSaved(t *testing.T) {
 	s.expectCommit(ruleMajority, 1)
 }
 
-// TestFigure8 replays Figure 8 of the Raft paper. An entry from an earlier term reaches a majority, but the
-// leader must not commit it until an entry from its own term has reached a majority too.
+// TestFigure8 replays Figure 8 of the Raft paper. An entry from an earlier term reaches a majority, but the leader
+// must not commit it until an entry from its own term has reached a majority too. Server 1 of five starts with the
+// entries 1/t1 and 2/t2, wins term 4, and appends its empty entry at index 3. The arguments of Acknowledge are the
+// follower, the last index that it has, and the round of heartbeats.
 func TestFigure8(t *testing.T) {
 	s := start(t, 5, 1, 2)
 	s.Tell(lang.Text{
@@ -65,6 +70,8 @@ func TestFigure8(t *testing.T) {
 	s.expectCommit(ruleOwnTerm, 3)
 }
 
+// A read arrives before the leader's empty entry, entry 1, is committed. Server 2 then acknowledges that entry in
+// reply to round 2 of the heartbeats, which began after the read.
 func TestACommitAnswersWaitingReads(t *testing.T) {
 	s := leader(t, 3)
 	s.Tell(lang.Text{EN: "a client asks for a linearizable read", ZH: "客戶端發起一個線性一致讀"})

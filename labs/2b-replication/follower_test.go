@@ -13,6 +13,9 @@ import (
 
 // The follower's log has the terms 1, 2, 2. It refuses a request whose previous entry is past the end of its log
 // or has another term, and tells the leader which index to try next. A refusal changes nothing.
+//
+// The call after(index, term, terms...) builds a request with that previous entry, and one new entry for each of the
+// terms. The second argument of answer is the leader's commit index.
 func TestThePreviousEntryMustMatch(t *testing.T) {
 	s := start(t, 3, 1, 2, 2)
 	expect(s, rulePrevious, labelReply, "conflict after 5: try 4", s.answer(after(5, 2, 3), 1))
@@ -24,7 +27,8 @@ func TestThePreviousEntryMustMatch(t *testing.T) {
 	expect(s, rulePrevious, lang.Text{EN: "success", ZH: "請求是否被接受"}, true, s.answer(after(0, 0), 0).Success)
 }
 
-// In each case, the follower starts with a log of the terms 1, 1, 2, 2, and want lists the terms afterward.
+// In each case, the follower starts with a log of the terms 1, 1, 2, 2, and want lists the terms afterward. The call
+// after(index, term, terms...) builds a request with that previous entry, and one new entry for each of the terms.
 func TestOnlyAConflictTruncatesTheLog(t *testing.T) {
 	for _, c := range []struct {
 		reason  lang.Text
@@ -52,6 +56,9 @@ func TestOnlyAConflictTruncatesTheLog(t *testing.T) {
 
 // The follower has five entries, but those past the end of a request may be from an old leader, so it neither
 // acknowledges nor commits them. A request that covers less than an earlier one does not lower the commit index.
+//
+// The call after(index, term, terms...) builds a request with that previous entry, and one new entry for each of the
+// terms. The second argument of answer is the leader's commit index.
 func TestAFollowerCommitsOnlyWhatTheRequestCovers(t *testing.T) {
 	s := start(t, 3, 1, 1, 1, 2, 2)
 	expect(s, ruleProved, labelReply, "success match 2", s.answer(after(1, 1, 1), 1))
@@ -64,8 +71,9 @@ func TestAFollowerCommitsOnlyWhatTheRequestCovers(t *testing.T) {
 	s.expectCommit(ruleFollow, 3)
 }
 
-// The first request matches the log, and the second is refused. Both must reset the election timer and identify
-// the leader, and both replies must echo the request's stamp.
+// The follower has one entry, and server 2 sends it a request without entries. In the first case, the request
+// follows entry 1 and is accepted. In the second, it follows entry 5 and is refused. Both must reset the election
+// timer and identify the leader, and both replies must echo the request's stamp.
 func TestEveryRequestIsAHeartbeat(t *testing.T) {
 	for _, a := range []*paper.AppendEntries{after(1, 1), after(5, 1)} {
 		s := start(t, 3, 1)
@@ -78,12 +86,14 @@ func TestEveryRequestIsAHeartbeat(t *testing.T) {
 	}
 }
 
-// TestCommittedEntriesStay sends two requests to a follower that has a snapshot. The first overlaps the snapshot
-// and must be accepted. The second conflicts with a committed entry and must be dropped without a reply.
+// TestCommittedEntriesStay sends two requests to a follower that has a snapshot up to index 3. The first carries the
+// entries 2/t1, 3/t1 and 4/t2. It overlaps the snapshot, must be accepted, and commits entry 4. The second carries
+// 4/t3, which conflicts with that committed entry, and must be dropped without a reply.
 func TestCommittedEntriesStay(t *testing.T) {
 	withSnapshot := func(_ *paper.Config, disk *paper.Stored) {
 		disk.Snapshot, disk.Applied = paper.Snapshot{Index: 3, Term: 1}, 3
 	}
+	// If the server violates invariant P4 of paper.Server, the failure message cites ruleCommitted.
 	s := &server{servers.Start(t, map[string]string{"P4": ruleCommitted}, 3, withSnapshot)}
 	s.Tell(lang.Text{EN: "a snapshot has replaced the entries up to 3", ZH: "條目1到3已經被快照代替"})
 

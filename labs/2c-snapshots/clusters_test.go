@@ -15,10 +15,11 @@ func TestSnapshots(t *testing.T) {
 	seeds.Each(20, 8, func(seed uint64, tried int) {
 		c := sim.Draw("paper", 3+int(seed%3), seed)
 		c.Rates.CompactEvery = 2 + seed%7
+		// The last argument is the section of the book that a failure message cites.
 		clusters.Play(t, paperengine.Engine{}, c, tried, "2.4")
 	})
 
-	// Random runs may miss the lab's central rule, so the checkpoint also tests that rule directly.
+	// Random runs may miss how a snapshot affects the existing log, so the checkpoint also tests that directly.
 	TestASnapshotReplacesAShortOrConflictingLog(t)
 	TestALogThatHoldsTheSnapshotIsKept(t)
 	TestALateSnapshotChangesNothing(t)

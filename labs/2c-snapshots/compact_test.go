@@ -13,6 +13,9 @@ import (
 
 // Task 2C.2: taking a snapshot and sending it.
 
+// The follower has 20 entries of term 1 and then 30 of term 2, and has applied the first 40. The numbers in
+// expectLog are the snapshot's index and the log's last index. Each snapshot must be saved, but not applied, because
+// it came from the state machine.
 func TestASnapshotReplacesTheBeginningOfTheLog(t *testing.T) {
 	s := start(t, 20, 30, 40)
 	s.compact(ruleCompact, 20)
@@ -26,6 +29,7 @@ func TestASnapshotReplacesTheBeginningOfTheLog(t *testing.T) {
 	expect(s, ruleCompact, labelSnapshotToApply, "none", show(out.Snapshot))
 }
 
+// The follower has 50 entries, and has applied the first 40. Compact(41) must fail and leave the whole log in place.
 func TestOnlyAppliedEntriesAreCompacted(t *testing.T) {
 	s := start(t, 20, 30, 40)
 	s.Receive(2, leaderTerm, &paper.AppendEntries{PrevLogIndex: 50, PrevLogTerm: 2, LeaderCommit: 50})
@@ -44,7 +48,8 @@ func TestOnlyAppliedEntriesAreCompacted(t *testing.T) {
 	}
 }
 
-// The first call compacts the log up to 30. The later calls name that index or an earlier one, and have no effect.
+// The follower has 50 entries, and has applied the first 40. The first call compacts the log up to 30. The later
+// calls name that index or an earlier one, and have no effect.
 func TestACompactedIndexChangesNothing(t *testing.T) {
 	s := start(t, 20, 30, 40)
 	for _, index := range []uint64{30, 30, 29, 10} {
@@ -53,8 +58,9 @@ func TestACompactedIndexChangesNothing(t *testing.T) {
 	}
 }
 
-// Server 2's log ends at 5, and the leader has compacted its own up to 40. The leader sends its snapshot, does
-// not count it as received yet, and sends it again if it turns out to be lost.
+// Server 2's log ends at 5, and the leader has compacted its own up to 40. The leader sends its snapshot, does not
+// count it as received yet, and sends it again if it turns out to be lost. The arguments of refuse are the refused
+// request's PrevLogIndex and the last index of server 2.
 func TestAFollowerFarBehindIsSentTheSnapshot(t *testing.T) {
 	s := leader(t)
 	s.compact(ruleCompact, 40)
@@ -100,6 +106,8 @@ func TestNoEntriesFollowASnapshotInFlight(t *testing.T) {
 	s.Applied(600)
 	s.compact(ruleCompact, 598)
 
+	// The heartbeat makes the leader send its snapshot. Server 2 then acknowledges entry 500, which makes room in
+	// the window, but does not confirm the snapshot.
 	s.Ticks(s.HeartbeatTicks)
 	s.Acknowledge(2, 500, 1)
 	expect(s, ruleUnderWay, lang.Text{EN: "entries sent to server 2", ZH: "發給節點2的條目"}, "[]", s.sentEntries())

@@ -10,8 +10,9 @@ import (
 
 // Task 2C.3: receiving a snapshot on a follower.
 
-// The snapshot ends with entry 10 of term 3. The follower's log has 7, 10 or 15 entries, so it either lacks entry
-// 10 or has it with term 2.
+// The snapshot ends with entry 10 of term 3. The follower has applied 3 entries. Its log has 5 entries of term 1 and
+// then 2, 5 or 10 of term 2, so it either lacks entry 10 or has it with term 2. The numbers in expectLog are the
+// snapshot's index and the log's last index.
 func TestASnapshotReplacesAShortOrConflictingLog(t *testing.T) {
 	for _, twos := range []int{2, 5, 10} {
 		s := start(t, 5, twos, 3)
@@ -26,6 +27,8 @@ func TestASnapshotReplacesAShortOrConflictingLog(t *testing.T) {
 	}
 }
 
+// A follower with 7 or 15 entries installs a snapshot that ends with entry 10 of term 3. It must then accept the
+// entries 11 and 12, and apply only 11, which the leader has committed.
 func TestTheLogContinuesAfterTheSnapshot(t *testing.T) {
 	for _, twos := range []int{2, 10} {
 		s := start(t, 5, twos, 3)
@@ -41,8 +44,8 @@ func TestTheLogContinuesAfterTheSnapshot(t *testing.T) {
 	}
 }
 
-// The follower already has the snapshot's last entry, which is entry 6 of term 2. It keeps its log, and applies
-// its own entries up to 6 instead of the snapshot.
+// The follower has 15 entries, and has applied the first 3. It already has the snapshot's last entry, which is entry
+// 6 of term 2. It keeps its log, and applies its own entries up to 6 instead of the snapshot.
 func TestALogThatHoldsTheSnapshotIsKept(t *testing.T) {
 	s := start(t, 5, 10, 3)
 	s.receiveSnapshot(6, 2)
@@ -52,7 +55,10 @@ func TestALogThatHoldsTheSnapshotIsKept(t *testing.T) {
 	expect(s, ruleHeld, lang.Text{EN: "entries to be applied", ZH: "等待套用的條目"}, "[4 5 6]", indexes(out.Committed))
 }
 
+// The follower installs a snapshot up to index 10, and then receives the same one again and an older one. The
+// numbers in expectLog are the snapshot's index and the log's last index.
 func TestALateSnapshotChangesNothing(t *testing.T) {
+	// If the server violates invariant P1 of paper.Server, the failure message cites ruleLate.
 	s := &server{servers.Start(t, map[string]string{"P1": ruleLate}, 3)}
 	s.receiveSnapshot(10, 3)
 	s.Output()

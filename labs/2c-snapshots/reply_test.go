@@ -11,8 +11,9 @@ import (
 
 // Task 2C.1: handling the follower's reply.
 
-// After server 2 confirms a snapshot up to 48, the leader sends the remaining entries. A late reply for an older
-// snapshot does not lower matchIndex.
+// The leader's log ends at 51, and server 2 has refused a request because its own ends at 45. After server 2
+// confirms a snapshot up to 48, the leader sends the remaining entries. A late reply for an older snapshot, up to
+// 40, does not lower matchIndex.
 func TestReplicationResumesAfterTheReply(t *testing.T) {
 	s := leader(t)
 	s.refuse(50, 45)

@@ -12,6 +12,9 @@ import (
 
 // A server refuses a pre-vote if it has heard from a leader recently, if the candidate's log is out of date, or
 // if it is the leader itself. Having voted for another server in the same term is no reason to refuse.
+//
+// The server's log is 1/t1, 2/t2. The arguments of preVote are the candidate's term, and the index and term of its
+// last entry.
 func TestAPreVoteNeedsNoLeaderAndAnUpToDateLog(t *testing.T) {
 	s := start(t, 3)
 	s.Receive(2, 3, &paper.RequestVote{LastLogIndex: 2, LastLogTerm: 2})
@@ -27,6 +30,8 @@ func TestAPreVoteNeedsNoLeaderAndAnUpToDateLog(t *testing.T) {
 	expect(s, ruleGrant, labelReply, "refused", s.preVote(3, 3, 3).Body)
 }
 
+// The server is in term 2, and grants a pre-vote to a candidate in term 7, one tick before its own timeout. Its
+// term, its vote and its election timer must all be unaffected.
 func TestAPreVoteChangesNothing(t *testing.T) {
 	s := start(t, 3)
 	s.Ticks(servers.Timeout - 1)
@@ -38,6 +43,8 @@ func TestAPreVoteChangesNothing(t *testing.T) {
 		paper.Candidate, s.Status().Role)
 }
 
+// A server in term 2 gets two pre-vote requests in term 7. It grants the first, whose last entry is 2/t2 like its
+// own, and replies in term 7. It refuses the second, whose last entry is 1/t1, and replies in its own term.
 func TestAGrantedPreVoteEchoesTheTerm(t *testing.T) {
 	s := start(t, 3)
 	s.Ticks(servers.Shortest)

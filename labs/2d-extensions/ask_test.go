@@ -16,6 +16,7 @@ var granted = &paper.PreVoteReply{VoteGranted: true}
 // or its vote. It also abandons read 7, which it had forwarded to that leader, so a late reply is ignored.
 func TestAServerThatIsCutOffKeepsItsTerm(t *testing.T) {
 	s := start(t, 3, withPreVote)
+	// The server votes for server 2 in term 3, and then receives entry 3/t2 from it.
 	s.Receive(2, 3, &paper.RequestVote{LastLogIndex: 2, LastLogTerm: 2})
 	entries := []paper.Entry{{Index: 3, Term: 2}}
 	s.Receive(2, 3, &paper.AppendEntries{PrevLogIndex: 2, PrevLogTerm: 2, Entries: entries})

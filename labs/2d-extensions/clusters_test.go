@@ -15,9 +15,10 @@ func TestExtensions(t *testing.T) {
 	seeds.Each(20, 8, func(seed uint64, tried int) {
 		c := sim.Draw("paper", 3+int(seed%3), seed)
 		c.Rates.PreVote = true
+		// The last argument is the section of the book that a failure message cites.
 		clusters.Play(t, paperengine.Engine{}, c, tried, "2.5")
 	})
 
-	// Random runs may miss the lab's central rule, so the checkpoint also tests that rule directly.
+	// Random runs may miss a read that is answered too early, so the checkpoint also tests that directly.
 	TestAReadNeedsALaterRound(t)
 }

@@ -10,6 +10,7 @@ import (
 // TestMutant is the test that you write. It must pass on the reference solution, and must fail an assertion
 // on each mutant that README.md lists. The README also describes the helpers that you can use.
 func TestMutant(t *testing.T) {
+	// Pre-votes from different attempts must not add up to a majority.
 	s := start(t, 5, withPreVote)
 	for from := uint64(2); from <= 3; from++ {
 		s.Ticks(servers.Timeout)
@@ -17,6 +18,7 @@ func TestMutant(t *testing.T) {
 	}
 	expect(s, ruleCount, "role", paper.PreCandidate, s.Status().Role)
 
+	// The new leader refuses a pre-vote. Its read waits for round 2, and uses the index of its empty entry, 3.
 	s = start(t, 3)
 	s.Lead()
 	expect(s, ruleGrant, "reply", "refused", s.preVote(3, 3, 3).Body)

@@ -11,7 +11,8 @@ import (
 // Task 2D.3: serving reads without appending to the log.
 
 // Round 1 of the heartbeats began before the read, so replies to it do not count. The read needs two followers to
-// reply to round 2. A leader without followers answers immediately.
+// reply to round 2. A leader without followers answers immediately. The arguments of Acknowledge are the follower,
+// the last index that it has, and the round of heartbeats.
 func TestAReadNeedsALaterRound(t *testing.T) {
 	s := leader(t, 5)
 	s.read(7)
@@ -30,6 +31,9 @@ func TestAReadNeedsALaterRound(t *testing.T) {
 	expect(s, ruleShared, lang.Text{EN: "reads answered", ZH: "得到結果的讀請求數"}, 1, len(s.answered()))
 }
 
+// The leader's log ends at 5, and is committed up to 4 when read 7 arrives. The reply that confirms the read also
+// commits entry 5. The arguments of Acknowledge are the follower, the last index that it has, and the round of
+// heartbeats.
 func TestAReadUsesTheCommitIndexAtItsStart(t *testing.T) {
 	s := leader(t, 3)
 	s.Write()
@@ -49,6 +53,9 @@ func TestAReadUsesTheCommitIndexAtItsStart(t *testing.T) {
 	expect(s, ruleIndex, labelAnswered, "[read 7 at index 3]", s.answered())
 }
 
+// The leader has committed up to index 3. Read 7 starts round 2 of the heartbeats. Reads 8 and 9 arrive while that
+// round is unconfirmed, and share round 3. The arguments of Acknowledge are the follower, the last index that it
+// has, and the round of heartbeats.
 func TestReadsShareARound(t *testing.T) {
 	s := leader(t, 3)
 	s.read(7)
@@ -108,6 +115,7 @@ func TestALeaseReadNeedsNoRound(t *testing.T) {
 			EN: "LeaseRead is %t; a lease lasts 9 ticks, and the stamp of the next reply is %d ticks old",
 			ZH: "LeaseRead是%t，租約長9個tick；接下來收到的回應，對應的是%d個tick之前發出的心跳",
 		}, c.leaseRead, c.age)
+		// The leader's clock is at servers.Timeout, because Lead let that many ticks pass.
 		stamp := paper.Stamp{Round: 1, SentAt: servers.Timeout - c.age}
 		s.Receive(2, 3, &paper.AppendEntriesReply{Success: true, MatchIndex: c.match, Stamp: stamp})
 

@@ -20,6 +20,7 @@ func TestATransferTargetCatchesUpFirst(t *testing.T) {
 	s.expectPropose(ruleHandOver, paper.ErrTransferring)
 
 	s = leader(t, 3)
+	// This appends entry 4, which server 2 has not acknowledged yet.
 	s.Write()
 	s.transfer(2)
 	var sent []string
@@ -77,6 +78,8 @@ func TestATransferTimesOut(t *testing.T) {
 	s.expectPropose(ruleGiveUp, nil)
 }
 
+// A server that receives TimeoutNow skips the pre-vote and asks for real votes. Its request names its last entry,
+// 2/t2, and is marked as part of a transfer.
 func TestATransferTargetCampaignsImmediately(t *testing.T) {
 	s := start(t, 3, withPreVote)
 	s.Receive(2, 2, &paper.TimeoutNow{})

@@ -11,6 +11,9 @@ import (
 
 // Task 3A.2: appending entries and confirming writes. In these tests, node 1 is a follower.
 
+// Node 1 starts with two entries of term 1, and receives the entries 3 and 4, and then entry 5. Each must be in
+// exactly one Ready. The call receiveAppend(from, term, prev, prevTerm, terms...) delivers one new entry for each of
+// the terms. The call entries(first, terms...) builds a list that starts at index first.
 func TestEntriesAreWrittenOnce(t *testing.T) {
 	n := start(t, 1, 1, 1)
 	n.receiveAppend(2, 1, 2, 1, 1, 1)
@@ -26,12 +29,15 @@ func TestEntriesAreWrittenOnce(t *testing.T) {
 	expect(n, ruleOnce, lang.Text{EN: "another Ready is pending", ZH: "是否還有待處理的Ready"}, false, n.HasReady())
 }
 
+// Node 1 starts with an empty log, and receives the entries 1 to 4. The call
+// receiveAppend(from, term, prev, prevTerm, terms...) delivers one new entry for each of the terms. The call
+// entries(first, terms...) builds a list that starts at index first.
 func TestALateAppendTruncatesNothing(t *testing.T) {
 	n := start(t, 1)
 	n.receiveAppend(2, 1, 0, 0, 1, 1, 1, 1)
 	n.writeReady()
 
-	// An earlier message arrives late.
+	// An earlier message, with only entry 1 and entry 2, arrives late. Entry 5 must still fit after entry 4.
 	n.receiveAppend(2, 1, 0, 0, 1, 1)
 	rd := n.writeReady()
 	expect(n, ruleLate, labelEntriesToSave, "[]", show(rd.Entries))
@@ -100,6 +106,8 @@ func TestAConflictReplacesTheTail(t *testing.T) {
 	}
 }
 
+// Node 1 hands out a Ready with the entries 2 to 4 of term 2. While that Ready is being written, a new leader
+// replaces the entries after prev. The slice in the Ready must not change.
 func TestAReadyIsNotChangedLater(t *testing.T) {
 	// In this log, the entries 1 and 2 have the terms 1 and 2, so prev serves as both index and term.
 	for _, prev := range []uint64{2, 1} {
@@ -113,8 +121,9 @@ func TestAReadyIsNotChangedLater(t *testing.T) {
 	}
 }
 
-// An entry is replaced while it is being written. When that write finishes, the node must not conclude that
-// the replacement is on disk.
+// The entry 3/t2 is replaced by 3/t3 while it is being written. When that write finishes, the node must not conclude
+// that the replacement is on disk. The call receiveAppend(from, term, prev, prevTerm, terms...) delivers one new
+// entry for each of the terms.
 func TestTheWriteOfAReplacedEntryDoesNotCount(t *testing.T) {
 	n := start(t, 1, 1)
 	n.receiveAppend(2, 2, 1, 1, 2, 2)
@@ -126,7 +135,9 @@ func TestTheWriteOfAReplacedEntryDoesNotCount(t *testing.T) {
 	expect(n, ruleWritten, labelOnDisk, show(entries(1, 1, 2, 3)), show(n.stored()))
 }
 
-// An entry is replaced while it is being written, and a third leader brings it back.
+// The entry 2/t2 is replaced by 2/t3 while it is being written. A third leader then brings it back, followed by
+// 3/t4. The write finishes, so only 3/t4 remains to be saved. The call
+// receiveAppend(from, term, prev, prevTerm, terms...) delivers one new entry for each of the terms.
 func TestAReplacedEntryMayComeBack(t *testing.T) {
 	n := start(t, 1, 1)
 	n.receiveAppend(2, 2, 1, 1, 2)
@@ -135,7 +146,7 @@ func TestAReplacedEntryMayComeBack(t *testing.T) {
 	n.receiveAppend(2, 4, 1, 1, 2, 4)
 	n.finishWrite(rd)
 
-	// If invariant U5 is broken, Ready panics because a slice bound is out of range.
+	// If invariant U5 in raft/unstable.go is broken, Ready panics because a slice bound is out of range.
 	defer func() {
 		found := recover()
 		if err, ok := found.(runtime.Error); ok {

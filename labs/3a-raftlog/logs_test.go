@@ -18,9 +18,10 @@ func TestLogs(t *testing.T) {
 	seeds.Each(40, 12, func(seed uint64, tried int) {
 		checkRandomHints(t, seed)
 		c := clusters.Plain(sim.Draw("raft", 3+int(seed%3), seed))
+		// The last argument is the section of the book that a failure message cites.
 		clusters.Play(t, raftengine.Engine{}, c, tried, "3.1")
 	})
 
-	// Random runs may miss the lab's central rule, so the checkpoint also tests that rule directly.
+	// Random runs may miss an append that arrives late, so the checkpoint also tests that directly.
 	TestALateAppendTruncatesNothing(t)
 }

@@ -22,6 +22,8 @@ func expectedHint(terms []uint64, index, term uint64) (hint, hintTerm uint64) {
 	return hint, hintTerm
 }
 
+// In each case, mine lists the terms of the node's entries. The node refuses an append whose preceding entry has the
+// given index and term. The hint must name the node's last entry that could still match the leader's log.
 func TestARefusalHintsWhereLogsMayMatch(t *testing.T) {
 	for _, c := range []struct {
 		name        string
@@ -46,6 +48,8 @@ func TestARefusalHintsWhereLogsMayMatch(t *testing.T) {
 	}
 }
 
+// Node 1 has three entries of term 1, so it refuses an append from node 2 that follows 3/t2. It must take neither
+// the entry nor the commit index from that append.
 func TestARefusalChangesNothing(t *testing.T) {
 	n := start(t, 1, 1, 1, 1)
 	n.receive(pb.Message{Type: pb.MsgApp, From: 2, Term: 4, Index: 3, LogTerm: 2, Commit: 3, Entries: entries(4, 4)})

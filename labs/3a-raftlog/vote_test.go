@@ -40,6 +40,9 @@ func checkVotes(t *testing.T, request, response pb.MessageType) {
 	}
 }
 
+// A node grants a vote only if the candidate's log is at least as up to date as its own. See voteCases for the logs.
 func TestAVoteGoesToAnUpToDateLog(t *testing.T) { checkVotes(t, pb.MsgVote, pb.MsgVoteResp) }
 
+// A node grants a pre-vote only if the candidate's log is at least as up to date as its own. See voteCases for the
+// logs.
 func TestAPreVoteHasTheSameRule(t *testing.T) { checkVotes(t, pb.MsgPreVote, pb.MsgPreVoteResp) }

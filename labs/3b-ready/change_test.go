@@ -16,6 +16,8 @@ var write = pb.Entry{Data: []byte("x")}
 // labelOutcomes names the result of propose in a failure message.
 var labelOutcomes = lang.Text{EN: "entries", ZH: "各條目的結果（kept是原樣保留，empty是變成了空條目）"}
 
+// The leader is the only voter, so it commits without waiting for other nodes. An outcome is "kept" if the leader
+// appends the proposed entry, and "empty" if it refuses the entry and appends an empty one instead.
 func TestAChangeWaitsUntilTheLastOneIsApplied(t *testing.T) {
 	n := alone(t)
 	outcomes := n.propose(lang.Text{EN: "add node 2", ZH: "加入節點2"}, n.add(2))
@@ -31,14 +33,16 @@ func TestAChangeWaitsUntilTheLastOneIsApplied(t *testing.T) {
 	outcomes = n.propose(lang.Text{EN: "add node 3", ZH: "加入節點3"}, n.add(3))
 	expect(n, rulePending, labelOutcomes, "[kept]", outcomes)
 
-	// A new leader has to assume that any entry that it has not applied yet may be a change.
+	// A new leader has to assume that any entry that it has not applied yet may be a change. This one has applied
+	// only entry 1 of 3.
 	n = elect(t, []uint64{1}, 3)
 	outcomes = n.propose(lang.Text{EN: "add node 2", ZH: "加入節點2"}, n.add(2))
 	expect(n, ruleOneChange, labelOutcomes, "[empty]", outcomes)
 }
 
-// Only the first change in a proposal is kept. The next Ready applies just the write that precedes that change,
-// so the change is still pending, and another one is refused.
+// Only the first change in a proposal is kept. The next Ready applies just the write that precedes that change, so
+// the change is still pending, and another one is refused. An outcome is "kept" if the leader appends the proposed
+// entry, and "empty" if it refuses the entry and appends an empty one instead.
 func TestTwoChangesInOneProposal(t *testing.T) {
 	n := alone(t)
 	what := lang.Text{EN: "a write, add node 2, add node 3", ZH: "普通寫入、加入節點2、加入節點3"}
@@ -50,6 +54,8 @@ func TestTwoChangesInOneProposal(t *testing.T) {
 	expect(n, rulePending, labelOutcomes, "[empty]", outcomes)
 }
 
+// An outcome is "kept" if the leader appends the proposed entry, and "empty" if it refuses the entry and appends an
+// empty one instead.
 func TestAnImpossibleChangeIsRefused(t *testing.T) {
 	n := alone(t)
 	what := lang.Text{EN: "remove the only voter", ZH: "移除唯一的投票者"}
@@ -68,6 +74,8 @@ func TestAnImpossibleChangeIsRefused(t *testing.T) {
 	expect(n, rulePossible, labelOutcomes, "[empty]", outcomes)
 }
 
+// With validation, the second change would be refused, because the first is still pending. Without it, the leader
+// appends both as they were proposed.
 func TestTheValidationCanBeTurnedOff(t *testing.T) {
 	n := alone(t, func(c *raft.Config) { c.DisableConfChangeValidation = true })
 	n.Tell(lang.Text{EN: "DisableConfChangeValidation is set", ZH: "DisableConfChangeValidation為true"})

@@ -17,7 +17,7 @@ func TestClusters(t *testing.T) {
 		clusters.Play(t, engine, sim.DrawFor(engine, 3+int(seed%3), seed), tried, "3.2")
 	})
 
-	// Random runs may miss the lab's central rule, so the checkpoint also tests that rule directly.
+	// Random runs may miss a message that is sent before the save, so the checkpoint also tests that directly.
 	TestANewTermOrVoteMakesEverythingWait(t)
 	TestVotesAndAcksWaitForTheSave(t)
 }

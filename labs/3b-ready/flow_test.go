@@ -45,8 +45,9 @@ func TestWhenAMemberIsPaused(t *testing.T) {
 	}
 }
 
-// Sending a probe sets ProbeSent, but neither advances Next nor uses the window. The first probe here has
-// entries. The second, which is sent after node 2 was unreachable, has none.
+// Sending a probe sets ProbeSent, but neither advances Next nor uses the window. The leader's log ends at 3, and its
+// first probe carries the entries 2 and 3. Node 2 acknowledges those and then becomes unreachable, so the second
+// probe is a MsgApp without entries, written as "[[]]".
 func TestOneProbeAtATime(t *testing.T) {
 	n := probing(t, 3, 3)
 	expectProbe := func(next int) {
@@ -67,6 +68,9 @@ func TestOneProbeAtATime(t *testing.T) {
 
 // The window holds three messages of two entries each. A message leaves the window only when its last entry is
 // acknowledged, and the leader then sends another one. While the window is full, only an empty MsgApp is sent.
+//
+// The leader's log ends at 15, and each entry has 10 bytes. The call acknowledge(node, index) returns what the
+// leader then sends. In expectSent, each inner list holds the entries of one MsgApp to node 2.
 func TestTheWindowSlides(t *testing.T) {
 	n := probing(t, 15, 3)
 	n.expectSent(ruleWindow, "[[4 5] [6 7] [8 9]]", n.acknowledge(2, 3))
@@ -78,6 +82,9 @@ func TestTheWindowSlides(t *testing.T) {
 	n.expectSent(ruleWindow, "[[14 15]]", n.acknowledge(2, 13))
 }
 
+// The leader's log ends at 9. After node 2 has acknowledged entry 3, the entries 4 to 9 fill its window. When node 3
+// makes entry 9 committed, node 2 is sent nothing ("[]"). Once its window has room, it gets the commit index in a
+// MsgApp without entries ("[[]]").
 func TestAPausedMemberGetsTheCommitIndexLater(t *testing.T) {
 	n := probing(t, 9, 3)
 	n.acknowledge(2, 3)
@@ -89,6 +96,8 @@ func TestAPausedMemberGetsTheCommitIndexLater(t *testing.T) {
 		0, n.Status().Progress[2].Inflights.Count())
 }
 
+// Node 2 acknowledges entry 3, but entry 4 has been compacted and there is no snapshot to send instead. The leader
+// must send nothing, and must not keep trying forever.
 func TestSendingStopsIfNothingCanBeSent(t *testing.T) {
 	n := probing(t, 9, 3)
 	n.acknowledge(3, 9)

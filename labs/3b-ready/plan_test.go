@@ -40,6 +40,9 @@ func (p *planner) expectApply(rule string, n int, rd raft.Ready) {
 	expect(p, rule, "ApplyAfterSave", all[n:], indexes(plan.ApplyAfterSave))
 }
 
+// A new planner has saved term 2, and has voted only if it is the leader. Each HardState in the loop therefore
+// changes the term or the vote. The message must wait for the save, and 0 committed entries may be applied before
+// it.
 func TestANewTermOrVoteMakesEverythingWait(t *testing.T) {
 	for _, role := range []raft.StateType{raft.StateFollower, raft.StateLeader} {
 		for _, state := range []pb.HardState{
@@ -81,8 +84,8 @@ func TestALeaderSendsWhileItWrites(t *testing.T) {
 	p.expectSend(ruleLeader, afterSave, raft.Ready{}, pb.MsgAppResp)
 }
 
-// Of the committed entries 4 to 6, only those that are already on disk may be applied before the save. If the
-// Ready has a snapshot, none of them may.
+// Of the committed entries 4 to 6, only those that are already on disk may be applied before the save. If the Ready
+// has a snapshot, none of them may. The number in expectApply says how many are applied before the save.
 func TestOnlyStoredEntriesAreAppliedEarly(t *testing.T) {
 	for _, role := range []raft.StateType{raft.StateFollower, raft.StateLeader} {
 		newPlanner(t, role).expectApply(ruleApply, 3, raft.Ready{})

@@ -22,8 +22,9 @@ func (n *node) change(transition pb.ConfChangeTransition, text string) *pb.ConfS
 	return n.ApplyConfChange(pb.ConfChangeV2{Transition: transition, Changes: changes})
 }
 
-// Each change builds on the previous one. In want, "&&" separates the new voters of a joint configuration from
-// the old ones. An empty list of changes leaves the joint configuration.
+// Each change builds on the previous one. In want, "&&" separates the new voters of a joint configuration from the
+// old ones. An empty list of changes leaves the joint configuration. In changes, v adds a voter, l adds a learner,
+// and r removes a node.
 func TestChangesAreApplied(t *testing.T) {
 	n := start(t, three)
 	for _, c := range []struct {
@@ -43,6 +44,8 @@ func TestChangesAreApplied(t *testing.T) {
 	}
 }
 
+// An empty list of changes asks to leave a joint configuration. That is impossible here, because adding the single
+// voter 4 does not enter one.
 func TestAnImpossibleChangePanics(t *testing.T) {
 	n := start(t, three)
 	// Make a valid change before deferring the recover. If the function has not been written yet, its panic
@@ -60,8 +63,8 @@ func TestAnImpossibleChangePanics(t *testing.T) {
 	n.change(pb.ConfChangeTransitionAuto, "")
 }
 
-// A leader that removes itself steps down. A follower that is removed must not do the same, because it would
-// forget its leader.
+// A leader that removes itself steps down. A follower that is removed must not do the same, because it would forget
+// its leader. The change "r1" removes node 1, the node under test. As a follower, it follows node 2.
 func TestOnlyALeaderReactsToItsRemoval(t *testing.T) {
 	n := lead(t, three)
 	n.change(pb.ConfChangeTransitionAuto, "r1")
@@ -91,6 +94,8 @@ func (n *node) leavesSent() (indexes []uint64) {
 // Once the leader has applied its empty entry, it appends and sends entry 6, which leaves the joint
 // configuration. Applying entry 5 while entry 6 is still pending must not make it append another such entry.
 func TestAutoLeaveIsProposedOnce(t *testing.T) {
+	// The leader's empty entry is entry 4, and a proposal adds entry 5. The first call to apply finishes a Ready
+	// from before the election, and the second applies the empty entry.
 	n := lead(t, joint)
 	n.propose(5)
 	n.apply()
@@ -110,6 +115,9 @@ func TestAutoLeaveIsProposedOnce(t *testing.T) {
 
 // A follower never appends the entry that leaves a joint configuration, but it does so after it becomes the
 // leader. A leader appends no such entry if its configuration is not joint, or does not have AutoLeave set.
+//
+// The log starts with 3 entries. A leader's empty entry is entry 4, and the entry that leaves the joint
+// configuration is entry 5.
 func TestOnlyALeaderProposesAutoLeave(t *testing.T) {
 	n := start(t, joint)
 	n.apply()

@@ -14,9 +14,10 @@ import (
 func TestReadsInClusters(t *testing.T) {
 	engine := raftengine.Engine{}
 	seeds.Each(12, 8, func(seed uint64, tried int) {
+		// The last argument is the section of the book that a failure message cites.
 		clusters.Play(t, engine, sim.DrawFor(engine, 3+int(seed%3), seed), tried, "3.1.5")
 	})
 
-	// Random runs may miss the lab's central rule, so the checkpoint also tests that rule directly.
+	// Random runs may miss a read that is answered too early, so the checkpoint also tests that directly.
 	TestAReadWaitsForItsOwnRound(t)
 }

@@ -28,6 +28,7 @@ func TestAFollowerAsksItsLeader(t *testing.T) {
 		}
 	}
 	expect(n, ruleForward, lang.Text{EN: "forwarded reads, as ID→node", ZH: "轉發的讀請求（標識→節點）"}, "[b→2 c→2]", forwarded)
+	// No read has been answered, because the leader has not replied.
 	n.expectAnswered(ruleForward)
 }
 

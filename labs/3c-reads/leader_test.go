@@ -10,6 +10,9 @@ import (
 
 // A new leader starts no round of heartbeats for its reads until its empty entry is committed. Even then, the
 // reads are answered only after a quorum has responded.
+//
+// The call ack(round, nodes...) has those nodes respond to a round. The arguments of expectAnswered list all reads
+// answered so far. For example, "a@4" is read a with index 4, which is the leader's empty entry.
 func TestANewLeaderWaitsForItsCommit(t *testing.T) {
 	n := start(t, three)
 	n.elect()
@@ -26,6 +29,9 @@ func TestANewLeaderWaitsForItsCommit(t *testing.T) {
 
 // The reads a, b and c start the rounds 1, 2 and 3. A quorum for round 1 answers only a, and a quorum for round 3
 // answers the other two. Each read gets the commit index from the time at which it arrived.
+//
+// The call ack(round, nodes...) has those nodes respond to a round. The arguments of expectAnswered list all reads
+// answered so far. For example, "a@4" is read a with index 4, which is the leader's empty entry.
 func TestAReadWaitsForItsOwnRound(t *testing.T) {
 	n := lead(t, five)
 	n.read("a")
@@ -45,6 +51,9 @@ func TestAReadWaitsForItsOwnRound(t *testing.T) {
 
 // A response without a round, a repeated response and a response from the learner, node 6, do not count toward
 // the quorum. A late response to an earlier round does not undo a node's response to a later one.
+//
+// The call ack(round, nodes...) has those nodes respond to a round. The arguments of expectAnswered list all reads
+// answered so far. For example, "a@4" is read a with index 4, which is the leader's empty entry.
 func TestAReadNeedsAQuorumOfVoters(t *testing.T) {
 	n := lead(t, five)
 	n.read("a")
@@ -62,7 +71,8 @@ func TestAReadNeedsAQuorumOfVoters(t *testing.T) {
 	n.ack(2, 4)
 	n.expectAnswered(ruleQuorum, "a@4", "b@4")
 
-	// In a joint configuration, the first two responses make a majority of only the new or only the old voters.
+	// In the joint configuration, the new voters are 1, 4 and 5, and the old ones are 1, 2 and 3. The first two
+	// responses make a majority of only one of these groups.
 	for _, order := range [][]uint64{{4, 5, 2}, {2, 3, 4}} {
 		n = lead(t, joint)
 		n.read("a")

@@ -5,6 +5,7 @@ import "testing"
 // TestMutant is the test that you write. It must pass on the reference solution, and must fail an assertion
 // on each mutant that README.md lists. The README also describes the helpers that you can use.
 func TestMutant(t *testing.T) {
+	// Round 1 answers read a only once the old voters have a majority too, and does not answer the later read b.
 	n := start(t, joint)
 	n.elect()
 	n.read("a")
@@ -15,6 +16,7 @@ func TestMutant(t *testing.T) {
 	n.ack(1, 2)
 	n.expectAnswered(ruleRound, "a@4")
 
+	// The response to round 1 arrives too late to give the leader a lease of 15 ticks.
 	n = lead(t, three, withLease)
 	n.tick(16)
 	n.ack(1, 2)

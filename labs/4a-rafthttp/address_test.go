@@ -56,6 +56,8 @@ func expectStreams(t *testing.T, rule string, what explain.Words, after time.Dur
 	})
 }
 
+// Member a dials the given URLs of member b, and both of its streams must be established after the given time. A
+// dial to the URL refusing fails immediately, and urlOf(other) is b's working URL.
 func TestTheNextAddressIsTried(t *testing.T) {
 	// The list has three URLs so that skipping one for each of the two failed dials does not lead back to the first.
 	what := lang.Text{EN: "streams to a after a second", ZH: "一秒後，b發訊息給a所走的通道"}
@@ -67,6 +69,8 @@ func TestTheNextAddressIsTried(t *testing.T) {
 
 // Both streams dial the first URL and time out. The first failure moves member a on to the second URL, and the
 // second failure must not move it back. A failure must also be harmless if the list of URLs has become empty.
+//
+// A dial to the URL cutOff times out after a second, and urlOf(other) is b's working URL.
 func TestAStaleFailureChangesNothing(t *testing.T) {
 	what := lang.Text{EN: "streams to a, half a second after both dials have failed", ZH: "兩次連線都失敗之後再過半秒，b發訊息給a所走的通道"}
 	expectStreams(t, ruleStale, what, 1500*time.Millisecond, cutOff, urlOf(other))

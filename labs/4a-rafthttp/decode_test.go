@@ -32,6 +32,9 @@ func expectDecoded(t *testing.T, rule string, bytes [][]byte, want []pb.Message)
 	})
 }
 
+// The decoder must rebuild the fields that the short form omits, even after an empty append or a link heartbeat. The
+// numbers in appends are the term, the index and term of the preceding entry, and the commit index. Those in
+// newEntries are the first index, the term and the count.
 func TestTheShortFormIsReadBack(t *testing.T) {
 	first := appends(other, me, 3, 10, 2, 9, newEntries(11, 3, 2)...)
 	second := appends(other, me, 3, 12, 3, 12, newEntries(13, 3, 3)...)
@@ -48,6 +51,8 @@ func TestTheShortFormIsReadBack(t *testing.T) {
 	expectDecoded(t, ruleRebuilt, stream, []pb.Message{first, second, empty, third})
 }
 
+// Two appends, one in the long form and one in the short form, arrive one byte at a time. Both must be decoded
+// unchanged.
 func TestAMessageMayComeInPieces(t *testing.T) {
 	first := appends(other, me, 3, 10, 3, 9, newEntries(11, 3, 2)...)
 	second := appends(other, me, 3, 12, 3, 12, newEntries(13, 3, 2)...)
@@ -60,6 +65,9 @@ func TestAMessageMayComeInPieces(t *testing.T) {
 
 // Each case is the beginning of an append in the short form, with counts or lengths that the decoder must not
 // trust. If ends is set, the decoder must fail immediately, and if tooLong is set, its error must name the limit.
+//
+// The bytes of a case hold the number of entries, and then the length and data of each entry. The function word
+// encodes one number.
 func TestAWrongLengthCostsNoMemory(t *testing.T) {
 	const limit, entryWeight = rafthttp.MaxMessageBytes, 64
 	// firstOfTwo announces two entries, and contains the first one, which is two bytes long.
@@ -106,6 +114,7 @@ func TestAWrongLengthCostsNoMemory(t *testing.T) {
 
 			var before, after runtime.MemStats
 			runtime.ReadMemStats(&before)
+			// The type byte 1 announces the short form.
 			bytes := append([]byte{1}, c.bytes...)
 			b.msgapp <- bytes
 			a.Tell(lang.Text{EN: "b announces %s: %x", ZH: "b聲稱有%s：%x"}, explain.Phrase(c.what), bytes)

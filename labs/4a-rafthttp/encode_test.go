@@ -37,6 +37,9 @@ func expectEncoded(t *testing.T, rule string, messages []pb.Message, want [][]by
 	})
 }
 
+// The first append on a stream uses the long form (wholeForm). The other two continue where the previous one ended.
+// The numbers in appends are the term, the index and term of the preceding entry, and the commit index. Those in
+// newEntries are the first index, the term and the count.
 func TestConsecutiveAppendsUseTheShortForm(t *testing.T) {
 	first := appends(me, other, 3, 10, 2, 9, newEntries(11, 3, 2)...)
 	second := appends(me, other, 3, 12, 3, 12, newEntries(13, 3, 3)...)
@@ -52,6 +55,9 @@ func TestConsecutiveAppendsUseTheShortForm(t *testing.T) {
 
 // An append needs the long form if it does not continue where the previous one ended, if it starts a new term, or
 // if its preceding entry is from another term. Only the append named next has none of these properties.
+//
+// The numbers in appends are the term, the index and term of the preceding entry, and the commit index. Those in
+// newEntries are the first index, the term and the count.
 func TestOtherAppendsUseTheLongForm(t *testing.T) {
 	first := appends(me, other, 3, 10, 3, 9, newEntries(11, 3, 2)...)
 	back := appends(me, other, 3, 11, 3, 9, newEntries(12, 3, 1)...)

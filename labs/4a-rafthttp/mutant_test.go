@@ -17,6 +17,8 @@ func TestMutant(t *testing.T) {
 		stream := b.dial("msgapp")
 		defer stream.Close()
 
+		// The second append continues the first, but its preceding entry is from another term. Both need the long
+		// form.
 		for _, m := range []pb.Message{
 			appends(me, other, 3, 10, 3, 9, newEntries(11, 3, 1)...),
 			appends(me, other, 3, 11, 2, 9),
@@ -26,6 +28,7 @@ func TestMutant(t *testing.T) {
 			expect(a, ruleBytes, "bytes", hex.EncodeToString(want), hex.EncodeToString(read(t, stream, len(want))))
 		}
 
+		// These appends continue the stream in the same term, so they use the short form.
 		for last := uint64(11); last <= 12; last++ {
 			m := appends(me, other, 3, last, 3, 9, newEntries(last+1, 3, 1)...)
 			a.Tr.Send([]pb.Message{m})
@@ -33,6 +36,7 @@ func TestMutant(t *testing.T) {
 			expect(a, ruleShort, "bytes", want, read(t, stream, len(want)))
 		}
 
+		// The last snapshot does not fit into the pipeline, and must be reported.
 		for range pipelineHolds + 1 {
 			a.Tr.Send([]pb.Message{{Type: pb.MsgSnap, From: uint64(me), To: uint64(other), Term: 1}})
 			synctest.Wait()

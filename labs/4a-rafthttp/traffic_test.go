@@ -17,13 +17,14 @@ import (
 
 // This file is the lab's checkpoint. One member sends random appends to another while their connections break.
 
-// TestTraffic runs one random scenario for each seed.
+// TestTraffic is the lab's checkpoint. For each seed, one member sends random appends to another while their
+// connections break. Whatever arrives must be unchanged and in order, and raft must be told of any loss.
 func TestTraffic(t *testing.T) {
 	seeds.Each(30, 6, func(seed uint64, _ int) {
 		synctest.Test(t, func(t *testing.T) { play(t, seed) })
 	})
 
-	// Random runs may miss the lab's central rule, so the checkpoint also tests that rule directly.
+	// Random runs may miss a dropped message that is not reported, so the checkpoint also tests that directly.
 	TestADroppedMessageIsReported(t)
 	TestADroppedSnapshotIsReportedAsFailed(t)
 }

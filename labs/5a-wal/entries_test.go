@@ -17,6 +17,8 @@ import (
 
 // Task 5A.2: replaying entries.
 
+// The entries of three Saves are read back as one list. The first argument of save is the commit index. The
+// arguments of entries are the first index, followed by the term of each entry.
 func TestEntriesComeBackInOrder(t *testing.T) {
 	b := begin(t, 1<<16)
 	b.save(0, entries(1, 1)...)
@@ -63,6 +65,9 @@ func snapshotted(t *testing.T, later ...pb.Entry) *testLog {
 	return b.close()
 }
 
+// The function snapshotted writes the entries 1 to 5 of term 1, a snapshot at index 3, and then the entries that it
+// is given. The arguments of entries are the first index, followed by the term of each entry. The last case reads
+// from the start of the log instead of from the snapshot.
 func TestOnlyEntriesAfterTheSnapshotAreReturned(t *testing.T) {
 	at3 := walpb.Snapshot{Index: 3, Term: 1}
 	snapshotted(t).expectEntries(ruleBehind, at3, entries(4, 1, 1))
@@ -71,6 +76,8 @@ func TestOnlyEntriesAfterTheSnapshotAreReturned(t *testing.T) {
 	snapshotted(t, entries(4, 2)...).expectEntries(ruleBehind, walpb.Snapshot{}, entries(1, 1, 1, 1, 2))
 }
 
+// The arguments of entries are the first index, followed by the term of each entry. The function snapshotted writes
+// the entries 1 to 5, a snapshot at index 3, and then the entries that it is given.
 func TestAGapIsRefused(t *testing.T) {
 	// gap expects both ReadAll and Verify to fail because the entry at index directly follows the one at last.
 	gap := func(b *testLog, from walpb.Snapshot, index, last int) {

@@ -42,7 +42,7 @@ func TestLogs(t *testing.T) {
 		s.damage()
 	})
 
-	// Random runs may miss the lab's central rule, so the checkpoint also tests that rule directly.
+	// Random runs may miss damage that resembles a torn record, so the checkpoint also tests that directly.
 	TestARecordFollowedByDataIsNotTorn(t)
 	TestARecordThatWasAlteredIsNotTorn(t)
 }

@@ -9,6 +9,8 @@ import (
 
 // Task 5A.3: recognizing a torn record. These tests damage a log and then call Repair on it.
 
+// For each position inside the last record, the file either ends there or has only zeros from there on. Repair must
+// truncate the log at the start of that record.
 func TestARecordThatIsCutOffIsTorn(t *testing.T) {
 	b, file, records := smallLog(t, entries(4, 1)[0])
 	last := records[len(records)-1]
@@ -26,6 +28,8 @@ func TestARecordThatIsCutOffIsTorn(t *testing.T) {
 	}
 }
 
+// The last record has 2,300 bytes of data, and covers four whole sectors. If any one of them is zero, Repair must
+// truncate the log at the start of that record.
 func TestARecordThatLacksASectorIsTorn(t *testing.T) {
 	b, file, records := smallLog(t, large(4, 1, 2300))
 	last := records[len(records)-1]
@@ -57,7 +61,8 @@ func TestARecordThatWasAlteredIsNotTorn(t *testing.T) {
 		for bit := range 8 {
 			content := flipped(file, at, bit)
 			if at == last.Offset+9 || at == last.Offset+15 && bit >= 4 {
-				// The checksum covers neither the record's type nor the bits of its own varint beyond the 32nd.
+				// Byte 9 is the record's type, which the checksum does not cover. Byte 15 ends the checksum's
+				// varint, and its upper bits lie beyond the checksum's 32 bits.
 				continue
 			}
 			rule := ruleAltered

@@ -20,6 +20,9 @@ func filling(term, index uint64) pb.Entry {
 
 // A cut finishes the full segment, 0-0.wal, and turns the spare file 0.tmp into the next segment, 1-2.wal. With
 // unsafeNoFsync, the full segment is not synced, but the other steps are the same.
+//
+// The call filling(term, index) returns an entry that fills a small segment, and save returns the disk operations
+// that Save made.
 func TestTheStepsOfACut(t *testing.T) {
 	const next = "write 0.tmp, sync 0.tmp, rename 0.tmp, syncDir wal, open 1-2.wal]"
 	m := begin(t, small)
@@ -40,6 +43,8 @@ func TestTheStepsOfACut(t *testing.T) {
 
 // Entry 3 of term 2 replaces the entries 3 to 5 and fills the segment. The next segment must therefore be named
 // after index 4, not 6, and must begin with the last HardState.
+//
+// The helpers are state(term, vote, commit), entries(term, first, last) and filling(term, index).
 func TestTheNextSegmentContinuesTheLog(t *testing.T) {
 	m := begin(t, small)
 	m.save(state(2, 3, 1), entries(1, 1, 5)...)
@@ -73,6 +78,8 @@ func TestWhenASegmentIsFull(t *testing.T) {
 	expect(m, ruleNoSync, labelCalls, noCalls, m.save(unchanged))
 }
 
+// Whichever disk operation of a cut fails, that Save and the next one must return the error without touching the
+// disk again. After Close, the spare file 0.tmp must no longer be locked, which shows that it was closed.
 func TestAFailedCutIsFinal(t *testing.T) {
 	// Calls 3 to 9 are the disk operations of the cut, which TestTheStepsOfACut lists.
 	for call := 3; call <= 9; call++ {

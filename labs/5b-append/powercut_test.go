@@ -40,7 +40,7 @@ func TestPowerCuts(t *testing.T) {
 		}
 	})
 
-	// Random runs may miss the lab's central rule, so the checkpoint also tests that rule directly.
+	// Random runs may miss a Save that fails to sync, so the checkpoint also tests that directly.
 	TestWhatMustBeSynced(t)
 }
 

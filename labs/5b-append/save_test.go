@@ -14,6 +14,8 @@ import (
 // These are the disk operations of a Save that syncs and of one that does not, as save returns them.
 const oneSync, noCalls = "[write 0-0.wal, datasync 0-0.wal]", "[]"
 
+// Within one Save, the entries are written before the HardState. The helpers are state(term, vote, commit) and
+// entries(term, first, last).
 func TestEntriesComeBeforeTheState(t *testing.T) {
 	m := begin(t, neverFull)
 	m.save(state(1, 1, 2), entries(1, 1, 2)...)
@@ -25,7 +27,8 @@ func TestEntriesComeBeforeTheState(t *testing.T) {
 }
 
 // A Save syncs if it has entries, a new term or a new vote. An empty Save, or one that changes only the commit
-// index, does not touch the disk.
+// index, does not touch the disk. The helpers are state(term, vote, commit) and entries(term, first, last). The
+// method save returns the disk operations that Save made.
 func TestWhatMustBeSynced(t *testing.T) {
 	m := begin(t, neverFull)
 	expect(m, ruleSync, labelCalls, oneSync, m.save(state(1, 0, 0), entries(1, 1, 3)...))
@@ -38,6 +41,8 @@ func TestWhatMustBeSynced(t *testing.T) {
 
 // A new commit index is normally not synced. The exception is the one that first reaches a recorded snapshot,
 // because it makes that snapshot valid.
+//
+// The helpers are state(term, vote, commit), entries(term, first, last) and, for a snapshot, at(term, index).
 func TestCommittingASnapshotIsSynced(t *testing.T) {
 	m := begin(t, neverFull)
 	m.save(state(1, 1, 0), entries(1, 1, 4)...)
@@ -53,6 +58,8 @@ func TestCommittingASnapshotIsSynced(t *testing.T) {
 	m.expectRecords(ruleCommit, "0-0.wal", "[term 1 vote 1 commit 5, entry 6/t1, term 1 vote 1 commit 6]")
 }
 
+// Whichever disk operation of a Save fails, that Save and the next one must return the error without touching the
+// disk again. A Save on a closed log fails too.
 func TestAFailureIsFinal(t *testing.T) {
 	// The encoder writes most of a large entry before the flush, so this Save makes three disk operations.
 	for call := 1; call <= 3; call++ {

@@ -16,7 +16,8 @@ import (
 	"insideetcd/labs/internal/explain"
 )
 
-// A snapshot file is loaded only if both its term and its index are in the list that is passed to load.
+// A snapshot file is loaded only if both its term and its index are in the list that is passed to load. A snapshot
+// is written as at(term, index).
 func TestTheNewestListedSnapshotIsLoaded(t *testing.T) {
 	m := begin(t, neverFull)
 	m.must(errors.Join(m.saveFile(at(1, 3)), m.saveFile(at(2, 6)), m.saveFile(at(2, 9))))
@@ -36,6 +37,9 @@ func TestADamagedFileIsSkipped(t *testing.T) {
 
 // The log grows by one segment at a time. A snapshot becomes valid once the last HardState commits its index,
 // which never happens for the snapshot at index 9.
+//
+// The arguments of segment are the index in the segment's name, and then its records: at(term, index) is a snapshot,
+// and state(term, vote, commit) is a HardState.
 func TestOnlyCommittedSnapshotsAreValid(t *testing.T) {
 	l := byHand(t)
 	l.segment(0, at(0, 0), at(1, 5))
@@ -48,6 +52,9 @@ func TestOnlyCommittedSnapshotsAreValid(t *testing.T) {
 
 // The snapshot at index 2 is committed, but its record is in the first segment. Reading from index 2 begins with
 // the second segment, and so would never find that record.
+//
+// The arguments of segment are the index in the segment's name, and then its records: at(term, index) is a snapshot,
+// and state(term, vote, commit) is a HardState.
 func TestASnapshotInASkippedSegmentIsNotValid(t *testing.T) {
 	l := byHand(t)
 	l.segment(0, at(0, 0), at(1, 2), pb.Entry{Term: 1, Index: 1})
@@ -57,6 +64,9 @@ func TestASnapshotInASkippedSegmentIsNotValid(t *testing.T) {
 
 // A torn record ends the log. Here it is the HardState that commits the snapshot at index 9, so only the earlier
 // snapshot is valid. A complete record that cannot be decoded is an error.
+//
+// The arguments of segment are the index in the segment's name, and then its records: at(term, index) is a snapshot,
+// and state(term, vote, commit) is a HardState.
 func TestOnlyATornRecordIsTolerated(t *testing.T) {
 	l := byHand(t)
 	path, content := l.segment(0, at(1, 5), state(1, 1, 5), at(1, 9), state(1, 1, 9))

@@ -22,6 +22,9 @@ func example(t *testing.T) *store {
 
 // A change is written as its main revision and its position in the transaction. For example, "9.1" is the second
 // change of revision 9.
+//
+// In the example, k is put at revisions 2 and 4, deleted at 5, put at 8, deleted and put again at 9, and deleted at
+// 11. The key x is first put at 3, and last at 13. In a txn, "+k" puts k, and the first txn has revision 2.
 func TestAReadFindsTheNewestChangeUpToItsRevision(t *testing.T) {
 	s := example(t)
 	for _, c := range []struct {
@@ -42,7 +45,9 @@ func TestAReadFindsTheNewestChangeUpToItsRevision(t *testing.T) {
 	expect(s, ruleRead, lang.Text{EN: "a read of k at 3", ZH: "在revision 3讀取k"}, "3.0", s.finds("k", 3))
 }
 
-// Each case compacts the example at a revision, and lists the changes of k that remain on disk. A † marks a deletion.
+// Each case compacts the example at a revision, and lists the changes of k that remain on disk. A † marks a
+// deletion. In the example, k is put at revisions 2 and 4, deleted at 5, put at 8, deleted and put again at 9, and
+// deleted at 11.
 func TestCompactionKeepsWhatAReadFinds(t *testing.T) {
 	for _, c := range []struct {
 		at   int64
@@ -61,6 +66,8 @@ func TestCompactionKeepsWhatAReadFinds(t *testing.T) {
 	}
 }
 
+// In the example, k is put at revisions 2 and 4, deleted at 5, put at 8, deleted and put again at 9, and deleted at
+// 11. In the list of changes on disk, "9.1" is the second change of revision 9, and a † marks a deletion.
 func TestTheDeletionAtTheCompactRevisionStays(t *testing.T) {
 	s := example(t)
 	s.compact(5)
@@ -72,7 +79,8 @@ func TestTheDeletionAtTheCompactRevisionStays(t *testing.T) {
 }
 
 // Revision 9 deletes k and puts it again. A read at 9 finds the put, and a compaction at 9 keeps both changes. A
-// compaction after such a transaction keeps only its last put.
+// compaction after such a transaction keeps only its last put. In the expected values, "9.1" is the second change of
+// revision 9, and a † marks a deletion.
 func TestADeletionAndAPutInOneTransaction(t *testing.T) {
 	s := example(t)
 	expect(s, ruleSame, lang.Text{EN: "a read of k at 9", ZH: "在revision 9讀取k"}, "9.1", s.finds("k", 9))
@@ -81,6 +89,7 @@ func TestADeletionAndAPutInOneTransaction(t *testing.T) {
 	expect(s, ruleSame, diskLabel, "9.0† 9.1 11.0†", s.disk("k"))
 	expect(s, ruleSame, lang.Text{EN: "a read of k at 9", ZH: "在revision 9讀取k"}, "9.1", s.finds("k", 9))
 
+	// Revision 2 puts k, deletes it, and puts it again. Revision 3 puts another key.
 	s = stored(t, txn{"+k", "-k", "+k"}, txn{"+x"})
 	s.compact(3)
 	expect(s, ruleSame, diskLabel, "2.2", s.disk("k"))

@@ -17,17 +17,23 @@ func expectGenerations(t *testing.T, want string, history ...txn) {
 	expect(s, ruleGenerations, label, want, fmt.Sprint(s.Generations([]byte("k"))))
 }
 
+// In a transaction, "+k" puts k and "-k" deletes it. The first transaction has revision 2. Each inner list is a
+// generation, in which "3.0" is the first change of revision 3, and a † marks a tombstone.
 func TestATombstoneEndsAGeneration(t *testing.T) {
 	expectGenerations(t, "[[2.0 3.0 4.0†] [5.0]]", txn{"+k"}, txn{"+k"}, txn{"-k"}, txn{"+k"})
 	expectGenerations(t, "[[2.0 3.0†] [4.0 5.0†]]", txn{"+k"}, txn{"-k"}, txn{"+k"}, txn{"-k"})
 }
 
+// A generation is open until its key is deleted. Each txn here puts one key, starting at revision 2, and "2.0" is
+// the first change of revision 2. A key that was never put has no generations.
 func TestAnOpenGenerationIsTheLast(t *testing.T) {
 	expectGenerations(t, "[[2.0]]", txn{"+k"})
 	expectGenerations(t, "[[2.0 3.0 4.0]]", txn{"+k"}, txn{"+k"}, txn{"+k"})
 	expectGenerations(t, "[]", txn{"+another"})
 }
 
+// In a transaction, "+k" puts k and "-k" deletes it. The first transaction has revision 2. Each inner list is a
+// generation, in which "3.0" is the first change of revision 3, and a † marks a tombstone.
 func TestOneTransactionMayEndAGenerationAndBeginOne(t *testing.T) {
 	expectGenerations(t, "[[2.0 3.0†] [3.1 4.0]]", txn{"+k"}, txn{"-k", "+k"}, txn{"+k"})
 }

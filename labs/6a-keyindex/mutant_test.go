@@ -5,6 +5,7 @@ import "testing"
 // TestMutant is the test that you write. It must pass on the reference solution, and must fail an assertion
 // on each mutant that README.md lists. The README also describes the helpers that you can use.
 func TestMutant(t *testing.T) {
+	// The key k is put at revision 2 and deleted at 3. Its tombstone survives a compaction at 3, but not one at 4.
 	s := newStore(t)
 	s.do("+k")
 	s.do("-k")
@@ -14,6 +15,7 @@ func TestMutant(t *testing.T) {
 	s.compact(4)
 	expect(s, ruleKeep, "k on disk", "", s.disk("k"))
 
+	// The put at revision 5 begins a new generation, and the old generation can still be read.
 	s = newStore(t)
 	s.do("+k")
 	s.do("+k")

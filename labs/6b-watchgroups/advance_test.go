@@ -12,7 +12,8 @@ import (
 )
 
 // Three watchers start in the past, and one step of the sync loop brings all of them up to date. W3 watches a key
-// that has no events, so it gets no response.
+// that has no events, so it gets no response. In the history, "+a" puts a and "-a" deletes it, and the first
+// transaction has revision 2.
 func TestCatchingUp(t *testing.T) {
 	s := stored(t, "+a", "+b", "-a")
 	s.watch("a", 2)
@@ -22,22 +23,24 @@ func TestCatchingUp(t *testing.T) {
 	s.sync()
 	s.expectSignal()
 	s.expectTaken(ruleCatchUp, "W1 [+a@2 -a@4] rev 4", "W2 [-a@4] rev 4")
-	s.expectWatchers(ruleCatchUp, 3, 0, 0)
+	s.expectWatchers(ruleCatchUp, 3, 0, 0) // synced, unsynced, victims
 }
 
-// The large value at revision 2 ends a chunk of history, so the watcher needs two steps to catch up.
+// The "!" puts a large value at revision 2, which ends a chunk of history, so the watcher needs two steps to catch
+// up.
 func TestCatchingUpInChunks(t *testing.T) {
 	s := stored(t, "+a +z!", "-a")
 	s.watch("a", 2)
 	s.sync()
-	s.expectWatchers(ruleCatchUp, 0, 1, 0)
+	s.expectWatchers(ruleCatchUp, 0, 1, 0) // synced, unsynced, victims
 
 	s.sync()
 	s.expectTaken(ruleCatchUp, "W1 [+a@2] rev 3", "W1 [-a@3] rev 3")
 	s.expectWatchers(ruleCatchUp, 1, 0, 0)
 }
 
-// The first chunk ends at revision 2, before W2 starts. W2 must not be moved back to revision 3.
+// The large value ("!") ends the first chunk at revision 2, so the second chunk begins at 3. W2 starts at revision 4,
+// and must not receive the put of b at revision 3.
 func TestAChunkDoesNotMoveAWatcherBackward(t *testing.T) {
 	s := stored(t, "+a!", "+b", "+b")
 	s.watch("a", 2)
@@ -55,15 +58,17 @@ func TestCompactionEndsAWatcher(t *testing.T) {
 	s.watch("a", 3)
 	s.compact(3)
 	s.sync()
-	s.expectWatchers(ruleCompacted, 1, 0, 0)
+	s.expectWatchers(ruleCompacted, 1, 0, 0) // synced, unsynced, victims
 
+	// W1's last response has not been taken yet, so its ID must still be in use.
 	_, err := s.stream.Watch(interval.Point([]byte("a")), mvcc.WatchOptions{ID: 1})
 	label := lang.Text{EN: "error for another watcher with ID 1", ZH: "用ID 1再創建一個watcher時傳回的錯誤"}
 	expect(s, ruleCompacted, label, mvcc.ErrWatcherDuplicateID, err)
 	s.expectTaken(ruleCompacted, "W1 compacted at 3 rev 4", "W2 [-a@3 +a@4] rev 4")
 }
 
-// W1's large event fills the stream, which therefore refuses the responses for W2 and W3. Both must be sent later.
+// W1's huge event ("!!") fills the stream, which therefore refuses the responses for W2 and W3. Both responses must
+// be sent later: W2 learns that revision 2 has been compacted, and W3 gets its events.
 func TestRefusedResponsesComeLater(t *testing.T) {
 	s := stored(t, "+b", "+b", "+a!! +b")
 	s.compact(3)
@@ -73,7 +78,7 @@ func TestRefusedResponsesComeLater(t *testing.T) {
 	s.watch("b", 3)
 	s.sync()
 
-	s.expectWatchers(ruleRefused, 1, 0, 2)
+	s.expectWatchers(ruleRefused, 1, 0, 2) // synced, unsynced, victims
 	s.expectTaken(ruleRefused, "W1 [+a@4] rev 4")
 
 	s.sync()
@@ -83,7 +88,7 @@ func TestRefusedResponsesComeLater(t *testing.T) {
 // Two watchers are canceled while the sync loop reads the history. The history has to be long, because the
 // store releases its lock only for a long read.
 func TestAWatcherCanceledDuringAReadIsSkipped(t *testing.T) {
-	s := stored(t, append(slices.Repeat([]string{"+z"}, 70), "+a")...)
+	s := stored(t, append(slices.Repeat([]string{"+z"}, 70), "+a")...) // a is put at revision 72
 	s.compact(3)
 	s.watch("a", 2)
 	s.watch("a", 3)
@@ -102,13 +107,13 @@ func TestAWatcherCanceledDuringAReadIsSkipped(t *testing.T) {
 
 	s.sync()
 	s.expectTaken(ruleCanceled, "W3 [+a@72] rev 72")
-	s.expectWatchers(ruleCanceled, 1, 0, 0)
+	s.expectWatchers(ruleCanceled, 1, 0, 0) // synced, unsynced, victims
 }
 
 // W2 is added while the sync loop is partway through the history, so it has to wait for the next pass. The
 // progress notification for the whole stream must not be sent until both watchers have caught up.
 func TestStreamProgressWaitsForAllWatchers(t *testing.T) {
-	s := stored(t, "+a!", "+b")
+	s := stored(t, "+a!", "+b") // the large value ("!") ends the first chunk at revision 2
 	s.watch("b", 2)
 	s.sync()
 

@@ -9,6 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// W1 watches the keys a and b, W2 watches only b, and nobody watches z. Each argument of write is one transaction, in
+// which "+a" puts a and "-a" deletes it. The first transaction has revision 2.
 func TestEachWatcherGetsItsOwnEvents(t *testing.T) {
 	s := stored(t)
 	s.watch("ab", 2)
@@ -19,7 +21,7 @@ func TestEachWatcherGetsItsOwnEvents(t *testing.T) {
 
 	s.write("-a", "+z")
 	s.expectTaken(ruleDeliver, "W1 [-a@3] rev 3")
-	s.expectWatchers(ruleDeliver, 2, 0, 0)
+	s.expectWatchers(ruleDeliver, 2, 0, 0) // synced, unsynced, victims
 }
 
 func TestPreviousValues(t *testing.T) {
@@ -46,18 +48,19 @@ func TestAVictimDoesNotStopOthers(t *testing.T) {
 	s.watch("a", 2)
 	s.watch("b", 2)
 	s.write("+a", "+a!! +b")
-	s.expectWatchers(ruleVictim, 1, 0, 1)
+	s.expectWatchers(ruleVictim, 1, 0, 1) // synced, unsynced, victims
 	s.write("+a")
 	s.expectTaken(ruleVictim, "W1 [+a@2] rev 2", "W2 [+b@3] rev 3")
 }
 
-// This test cannot use the sync loop, which belongs to another task. Instead, it empties the store and writes
-// the history again, to see at which revision the victim continues.
+// W1 is sent revisions 2 and 3, and becomes a victim at revision 4, so it must continue at 4. This test cannot use
+// the sync loop, which belongs to another task. Instead, it empties the store and writes revisions 2 to 5, to see
+// which of them W1 receives.
 func TestAVictimRemembersItsRevision(t *testing.T) {
 	s := stored(t)
 	s.watch("a", 2)
 	s.write("+a", "+a", "+a!!")
-	s.expectWatchers(ruleVictim, 0, 0, 1)
+	s.expectWatchers(ruleVictim, 0, 0, 1) // synced, unsynced, victims
 	s.responses()
 
 	s.Tell(lang.Text{

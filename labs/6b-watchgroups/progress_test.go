@@ -9,11 +9,11 @@ func TestProgress(t *testing.T) {
 	s.watch("a", 4)
 	s.requestProgress(2)
 	s.expectTaken(ruleProgress, "W2 progress rev 3")
-	s.expectWatchers(ruleProgress, 1, 1, 0)
+	s.expectWatchers(ruleProgress, 1, 1, 0) // synced, unsynced, victims
 }
 
-// The first two watchers are unsynced, and the other two start later than the next revision. None of them may
-// get a progress notification.
+// The store is at revision 3. The watchers that start at 2 and 3 are unsynced, and those at 5 and 9 start later than
+// the next revision. None of them may get a progress notification.
 func TestNoFalseProgress(t *testing.T) {
 	s := stored(t, "+a", "+a")
 	for _, from := range []int64{2, 3, 5, 9} {

@@ -22,7 +22,8 @@ func TestANewLeaderGivesTheWholeTTL(t *testing.T) {
 	})
 }
 
-// A new leader starts from the checkpoint only if it has checkpoints enabled.
+// A new leader starts from the checkpoint only if checkpoints are enabled on that member. The TTL is 60 seconds, the
+// checkpoint says that 20 are left, and a promotion adds one second (extend) to either.
 func TestANewLeaderUsesACheckpoint(t *testing.T) {
 	play(t, func(m *member) {
 		m.Tell(lang.Text{
@@ -38,6 +39,7 @@ func TestANewLeaderUsesACheckpoint(t *testing.T) {
 		m.promote()
 		expect(m, ruleLife, expiryLabel, 21, m.expiry(1))
 
+		// A checkpoint that is too large for a time.Duration counts as MaxTTL.
 		m.checkpoint(1, math.MaxInt64)
 		m.promote()
 		label := lang.Text{EN: "time left, without an overflow", ZH: "剩餘時間（不能溢位）"}

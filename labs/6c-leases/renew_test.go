@@ -24,6 +24,7 @@ func TestARenewalCountsFromNow(t *testing.T) {
 		expect(m, ruleRenew, expiryLabel, 66, m.expiry(1))
 		expect(m, ruleClear, proposalsLabel, 0, m.proposals)
 
+		// The checkpoint interval is 10 seconds, so without the renewal a checkpoint would be due now.
 		m.at(10)
 		label := lang.Text{EN: "a checkpoint is still due at 10s", ZH: "續約之後，仍然在第10秒發出checkpoint"}
 		expect(m, ruleRenew, label, false, m.DueCheckpoints() != nil)
@@ -49,6 +50,8 @@ func TestRefusedRenewals(t *testing.T) {
 		expect(m, ruleRefuse, resultLabel, lease.ErrNotPrimary, follower.renew(2))
 		expect(m, ruleRefuse, resultLabel, lease.ErrLeaseNotFound, m.renew(2))
 
+		// Lease 1 expires at second 15. Its renewal then waits for the revocation, and must neither extend the lease
+		// nor propose to clear its checkpoint.
 		m.at(10)
 		m.checkpoint(1, 5)
 		m.at(15)
@@ -87,11 +90,13 @@ func TestARenewalClearsTheCheckpoint(t *testing.T) {
 		m.SetCheckpointer(nil)
 		m.checkpoint(1, 50)
 		renew(0)
+		// Nothing was proposed, so the checkpoint of 50 seconds must still be there.
 		expect(m, ruleClear, lang.Text{EN: "l.remaining", ZH: "l.remaining的值"}, 50, m.Lookup(1).RemainingTTL)
 	})
 }
 
-// A leader that is cut off may rely on its last confirmation for a short time, but must then refuse renewals.
+// A leader that is cut off may rely on its last confirmation for one second, here from second 5 until just before
+// second 6. After that, it must refuse renewals.
 func TestALeaderWithoutAQuorumStopsRenewing(t *testing.T) {
 	play(t, func(m *member) {
 		m.useConfirmations()

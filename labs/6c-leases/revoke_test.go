@@ -15,6 +15,8 @@ var (
 	lockedLabel      = lang.Text{EN: "the backend is still locked", ZH: "backend還沒解鎖"}
 )
 
+// Each revocation is one transaction, which deletes the lease's record and its keys in ascending order. Lease 1 has
+// four keys and lease 3 has none. Lease 2 is not revoked, so its key b stays.
 func TestKeysAndLeaseAreDeletedTogether(t *testing.T) {
 	play(t, func(m *member) {
 		m.grant(1, 10, "d", "a", "e", "c")

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestTrace prints the trace that this lab's questions are about, which has two leases and a leader that does
+// TestTrace prints the trace that this lab's questions are about. The trace has two leases, and a leader that does
 // not know that it has been replaced. The last line of the output holds the answers.
 func TestTrace(t *testing.T) {
 	rnd := seeds.Trace(64)

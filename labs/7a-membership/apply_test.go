@@ -18,7 +18,7 @@ var (
 
 // Each change builds on the previous one, and must survive a restart. A change that cannot be decoded is an error.
 func TestEachChangeIsApplied(t *testing.T) {
-	c := clusterOf(t, "VL")
+	c := clusterOf(t, "VL") // voter 1 has the URL u1, and learner 2 has the URL u2
 	for _, step := range []struct {
 		change
 		want string
@@ -53,6 +53,7 @@ func TestARemovalIsRecordedInMemoryAndBothStores(t *testing.T) {
 	c.SetBackend(b)
 
 	expect(c, ruleApply, errorLabel, nil, c.apply(remove(2)))
+	// The first iteration checks the memory. The second checks the v2 tree, from which restart reloads the members.
 	for range 2 {
 		expect(c, rulePlaces, membersLabel, "1[u1]", show(c.Members()...))
 		expect(c, rulePlaces, "IsIDRemoved(2)", true, c.IsIDRemoved(2))

@@ -21,15 +21,17 @@ func checkAll(t *testing.T, rule, call, safe, unsafe string, check func(*cluster
 	}
 }
 
-// A voter may be removed if a majority of the remaining voters have started. The first list holds the safe clusters.
-// Each letter is a member: V is a voter and L is a learner, in lowercase if the member has never started.
+// A voter may be removed if a majority of the remaining voters have started. The test removes the first member of
+// each cluster, which is safe in the first list and unsafe in the second. Each letter is a member: V is a voter and L
+// is a learner, in lowercase if the member has never started.
 func TestWhenAVoterMayBeRemoved(t *testing.T) {
 	checkAll(t, ruleMajority, "CheckRemoveVotingMember(1)", "VV vV VVV vVVv VVVv VVl", "V Vv VVv vVv VVVvv VL VVvL",
 		func(c *cluster) error { return c.CheckRemoveVotingMember(1) })
 }
 
-// A voter may be added if the voters that have started will still be a majority, or if the only voter has
-// started. The first list holds the safe clusters, and the second the unsafe ones, in the notation of clusterOf.
+// A voter may be added if the voters that have started will still be a majority, or if the only voter has started.
+// The first list holds the safe clusters, and the second the unsafe ones. Each letter is a member: V is a voter and L
+// is a learner, in lowercase if the member has never started.
 func TestWhenAVoterMayBeAdded(t *testing.T) {
 	checkAll(t, ruleGrow, "CheckAddVotingMember()", "VV VVV VVVv VVl V VL Vl", "v Vv VVv VVVvv VVvL vL",
 		(*cluster).CheckAddVotingMember)
@@ -47,6 +49,8 @@ func TestWhenALearnerMayBePromoted(t *testing.T) {
 		expect(c, rulePromote, errorLabel, want, cause(c.CheckPromoteMember(ids.ID(i+1))))
 	}
 
+	// Promoting the learner L is safe in the clusters of the first list, and unsafe in those of the second. V is a
+	// voter that has started, and v is one that has not.
 	checkAll(t, rulePromote, "CheckPromoteMember(1)", "LV LVv LVVv LVVvv", "Lv LVvv",
 		func(c *cluster) error { return c.CheckPromoteMember(1) })
 }

@@ -35,6 +35,7 @@ func TestWhichIDsAreValid(t *testing.T) {
 	c.expectValidation(ruleIDs, nil, promote(3), remove(1), remove(3))
 }
 
+// Members 1 and 2 begin with the URLs u1 and u2. A member may keep its own URL, but may not take another member's.
 func TestAURLBelongsToOneMember(t *testing.T) {
 	c := clusterOf(t, "VV")
 	c.expectValidation(ruleURLs, nil, add(voter(4, "u4")), update(voter(1, "u9")), update(voter(1, "u1", "u9")))
@@ -45,6 +46,8 @@ func TestAURLBelongsToOneMember(t *testing.T) {
 		add(voter(4, "u1")), add(voter(4, "u4", "u7")), add(learner(4, "u2")), update(voter(1, "u1", "u2")))
 }
 
+// The cluster "VV" has two voters. The cluster "Vl" has a voter and a learner, which counts although it has never
+// started.
 func TestThereIsAtMostOneLearner(t *testing.T) {
 	clusterOf(t, "VV").expectValidation(ruleLearners, nil, add(learner(3, "u3")))
 

@@ -18,7 +18,7 @@ func TestAReadWaitsForItsIndex(t *testing.T) {
 
 		r := f.read()
 		f.expect(ruleApplied, errWaiting, r)
-		f.answer(1, 5)
+		f.answer(1, 5) // the leader responds to request 1 with index 5
 		f.applyUpTo(4)
 		f.expect(ruleApplied, errWaiting, r)
 
@@ -46,11 +46,12 @@ func TestLaterReadsShareTheNextRound(t *testing.T) {
 	})
 }
 
-// A response to any request of the current round completes that round. A response to an earlier round is ignored.
+// A response to any request of the current round completes that round. A response to an earlier round is ignored. The
+// arguments of answer are the request's number and the read index. The follower has already applied index 3.
 func TestOnlyAResponseToTheCurrentRoundCounts(t *testing.T) {
 	follow(t, func(f *follower) {
 		a := f.read()
-		f.pass(2 * retryInterval)
+		f.pass(2 * retryInterval) // the first round sends two retries, which are requests 2 and 3
 		expect(f, ruleTime, requestsLabel, 3, f.requests)
 		f.answer(2, 3)
 		f.expect(ruleAnswer, nil, a)
@@ -68,7 +69,8 @@ func TestOnlyAResponseToTheCurrentRoundCounts(t *testing.T) {
 // A leader change fails a round that is still waiting for its response, but not one that already has its index.
 func TestALeaderChangeFailsAnUnconfirmedRound(t *testing.T) {
 	follow(t, func(f *follower) {
-		f.changeLeader()
+		f.changeLeader() // this change must not affect reads that begin after it
+		// Read a starts the first round, and b waits for the second.
 		a, b := f.read(), f.read()
 		f.expect(ruleLeader, errWaiting, a, b)
 
@@ -76,7 +78,7 @@ func TestALeaderChangeFailsAnUnconfirmedRound(t *testing.T) {
 		f.expect(ruleLeader, etcdserver.ErrLeaderChanged, a)
 		f.expect(ruleLeader, errWaiting, b)
 
-		f.answer(2, 4)
+		f.answer(2, 4) // the leader responds to b's request with index 4
 		f.changeLeader()
 		f.applyUpTo(4)
 		f.expect(ruleLeader, nil, b)
@@ -95,6 +97,7 @@ func TestEveryWaitEnds(t *testing.T) {
 		f.pass(retryInterval)
 		f.expect(ruleTime, etcdserver.ErrTimeout, a)
 
+		// Read c belongs to the second round. That round gets index 4, which is never applied, so c keeps waiting.
 		f.answer(f.requests, 4)
 		f.Tell(lang.Text{EN: "the server stops", ZH: "伺服器停止"})
 		f.stop()

@@ -17,10 +17,8 @@ import (
 	"insideetcd/ch07-server/etcdserver"
 )
 
-// A read must look at r.next before it signals the loop. If it signals first, and the loop runs between the two
-// steps, the wake-up is lost. There is no function call between those steps, so a test cannot schedule the loop
-// there. Instead, this test uses a protected page of memory, as a debugger would, to stop the read when it
-// first accesses r.next. It then checks that the read has not sent its signal yet.
+// A read must look at r.next before it signals the loop. This test uses a protected page of memory, as a debugger
+// would, to stop the read when it first accesses r.next. It then checks that the read has not sent its signal yet.
 func TestNoWakeUpIsLost(t *testing.T) {
 	follow(t, func(f *follower) {
 		wanted := make(chan struct{}, 1) // the loop does not know this channel, so a signal stays in it

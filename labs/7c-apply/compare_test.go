@@ -13,7 +13,7 @@ import (
 )
 
 func TestComparesChooseABranch(t *testing.T) {
-	m := newMember(t, "a")
+	m := newMember(t, "a") // a has the value "v" and version 1
 	label := lang.Text{EN: "success without compares", ZH: "沒有任何比較時執行Success分支"}
 	explain.Expect(m, ruleBranch, label, true, m.succeeds())
 
@@ -23,7 +23,7 @@ func TestComparesChooseABranch(t *testing.T) {
 	label = lang.Text{EN: "version(a) = 1 and version(a) = 2", ZH: "比較version(a) = 1和version(a) = 2都成立"}
 	explain.Expect(m, ruleBranch, label, false, m.succeeds(versionIs("a", 1), versionIs("a", 2)))
 
-	// The first transaction puts a, which makes the compare fail in the second one.
+	// The first transaction puts a, which raises its version to 2. The second therefore fails the compare and puts b.
 	for i := range int64(2) {
 		m.Tell(lang.Text{EN: "if version(a) = 1 then put a else put b", ZH: "如果version(a) = 1，就put a，否則put b"})
 		m.apply(txn(ops{put("a")}, ops{put("b")}, versionIs("a", 1)))
@@ -33,7 +33,7 @@ func TestComparesChooseABranch(t *testing.T) {
 }
 
 // A missing key has version 0, but no compare of its value holds. A key that cannot be read does not count as
-// missing.
+// missing, so even the compare with version 0 fails.
 func TestComparingAMissingKey(t *testing.T) {
 	m := newMember(t, "a")
 	m.Tell(lang.Text{EN: "b does not exist", ZH: "b不存在"})
@@ -77,7 +77,8 @@ func TestACompareChecksEveryKeyInItsInterval(t *testing.T) {
 	explain.Expect(m, ruleEvery, label, false, m.succeeds(versionsAre("a", "e", 1)))
 }
 
-// The compares of a nested transaction see the store as it was before the outer transaction began.
+// The compares of a nested transaction see the store as it was before the outer transaction began. The inner compare
+// therefore still sees version 1 of a and fails, so c is put and b is not.
 func TestNestedTransactions(t *testing.T) {
 	m := newMember(t, "a")
 	m.Tell(lang.Text{

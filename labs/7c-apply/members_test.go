@@ -15,8 +15,8 @@ import (
 
 const quotaBytes = 1 << 20
 
-// TestMembersAgree applies the same log to an empty database and to a full one. Both must end up with the same
-// keys, because the size of a database differs between members.
+// TestMembersAgree applies the same log to an empty database and to a full one. Members must agree even if their
+// databases differ in size, so both must end up with the same keys.
 func TestMembersAgree(t *testing.T) {
 	seeds.Each(4, 1, func(seed uint64, _ int) {
 		for _, c := range []struct {

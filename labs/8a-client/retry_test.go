@@ -14,7 +14,8 @@ import (
 
 var callsLabel = lang.Text{EN: "calls and final result", ZH: "發出的請求和最終結果"}
 
-// A read that fails with Unavailable is retried after a pause of about 25 ms. The other two codes are not retried.
+// A read that fails with Unavailable is retried after a pause of about 25 ms. A read that fails with InvalidArgument
+// or ResourceExhausted is not retried.
 func TestAReadIsRetried(t *testing.T) {
 	serve(t, clientv3.Config{}, func(s *server) {
 		start := time.Now()
@@ -51,6 +52,8 @@ func TestAWriteIsSentOnce(t *testing.T) {
 	})
 }
 
+// The server would fail five attempts, but the client must give up earlier. Each expected result lists the attempts
+// that reach the server, and how the call ends. The call's context times out after one minute.
 func TestRetriesAreLimited(t *testing.T) {
 	for _, c := range []struct {
 		given lang.Text

@@ -13,6 +13,7 @@ var (
 	reportsLabel = lang.Text{EN: "reports", ZH: "收到的報告"}
 )
 
+// Both watches must report the notification, as a response with no events ("[]") and with revision 9 in its header.
 func TestProgressReachesEveryWatch(t *testing.T) {
 	serve(t, clientv3.Config{}, func(s *server) {
 		first, second := s.watch(3), s.watch(5)
@@ -24,6 +25,8 @@ func TestProgressReachesEveryWatch(t *testing.T) {
 	})
 }
 
+// The watch starts at revision 3. After the stream breaks, it must resume at 3, even though a progress notification
+// for the whole stream has reported revision 9.
 func TestStreamProgressDoesNotAdvanceAWatch(t *testing.T) {
 	serve(t, clientv3.Config{}, func(s *server) {
 		s.watch(3)
@@ -65,7 +68,8 @@ func TestAWatchResumesAfterItsLastEvent(t *testing.T) {
 }
 
 // Fragments are reported together once the last part has arrived. If the stream breaks before then, the client
-// discards them and resumes where it was.
+// discards them and resumes where it was. The arguments of fragment and send are the header's revision, followed by
+// the revision of each event.
 func TestFragmentsAreJoined(t *testing.T) {
 	serve(t, clientv3.Config{}, func(s *server) {
 		w := s.watch(3)
@@ -85,7 +89,7 @@ func TestAQuietWatchAdvances(t *testing.T) {
 	serve(t, clientv3.Config{}, func(s *server) {
 		w := s.watch(3)
 		s.send(4, 4)
-		s.send(9)
+		s.send(9) // a response without events is a progress notification, here for revision 9
 		explain.Expect(s, ruleQuiet, reportsLabel, "[4] header 4, [] header 9", reports(w))
 		explain.Expect(s, ruleQuiet, resumeLabel, 10, s.breakStream())
 

@@ -19,7 +19,7 @@ func TestAFormerOwnerCannotWrite(t *testing.T) {
 		expect(s, ruleFence, executedLabel, false, a.write())
 
 		// Overwriting b's key keeps its create revision, so b is still the owner. Deleting and recreating the
-		// key does not.
+		// key changes that revision, so b loses the lock.
 		s.put("jobs/b")
 		expect(s, ruleFence, executedLabel, true, b.write())
 
@@ -39,11 +39,12 @@ func TestNoWriteWithoutAToken(t *testing.T) {
 	})
 }
 
-// Unlock deletes only the owner's key. A second Unlock fails without sending a request.
+// Unlock deletes only the owner's key. A second Unlock fails without sending a request. The last argument of a user's
+// expect is its fencing token, or 0 for none.
 func TestUnlockDeletesTheKey(t *testing.T) {
 	serve(t, func(s *server, a, _, _ *user) {
 		a.lock()
-		s.put("jobs/b")
+		s.put("jobs/b") // created at revision 3
 		a.unlock()
 		a.expect(ruleRelease, ok, 0)
 		expect(s, ruleRelease, queueLabel, "[jobs/b@3]", s.queue())
@@ -60,18 +61,18 @@ func TestUnlockOfALostLock(t *testing.T) {
 		a.lock()
 		a.expire()
 		a.unlock()
-		a.expect(ruleNotHeld, ok, 0)
+		a.expect(ruleNotHeld, ok, 0) // a no longer has a fencing token
 
 		b.lock()
 		s.delete("jobs/b")
-		s.put("jobs/b")
+		s.put("jobs/b") // created again at revision 6
 		b.unlock()
 		expect(s, ruleRelease, queueLabel, "[jobs/b@6]", s.queue())
 	})
 }
 
 // If the server refuses Unlock, the user keeps its fencing token, which is 2, and can try again. Unlock succeeds
-// despite a lost response or a canceled context.
+// despite a lost response or a canceled context. The token is then 0.
 func TestUnlockDespiteFailures(t *testing.T) {
 	serve(t, func(s *server, a, b, _ *user) {
 		a.lock()

@@ -26,7 +26,7 @@ func TestTryLockTakesOnlyAFreeLock(t *testing.T) {
 		expect(s, ruleHeader, label, 3, b.Header().GetRevision())
 
 		a.tryLock()
-		a.expect(ruleFree, concurrency.ErrLocked, 0)
+		a.expect(ruleFree, concurrency.ErrLocked, 0) // a gets no token
 		expect(s, ruleFree, requestsLabel, 1, s.requests)
 		expect(s, ruleFree, queueLabel, "[jobs/b@3]", s.queue())
 
@@ -35,8 +35,8 @@ func TestTryLockTakesOnlyAFreeLock(t *testing.T) {
 	})
 }
 
-// Both sessions already have a key in the queue. The key of b is older, although it was modified last, so b
-// gets the lock.
+// Both sessions already have a key in the queue. The key of b is created first, at revision 2, and modified last, at
+// revision 4. It is still the older key, so b gets the lock with the fencing token 2.
 func TestTryLockFindsItsOwnKey(t *testing.T) {
 	serve(t, func(s *server, a, b, _ *user) {
 		s.put("jobs/b")
@@ -55,7 +55,8 @@ func TestTryLockFindsItsOwnKey(t *testing.T) {
 }
 
 // If the response is lost, TryLock removes the key that it may have created. If the context is already canceled,
-// it sends no request, and if the context is canceled while it waits for a response, it returns.
+// TryLock sends no request. If the context is canceled during a request, TryLock stops waiting for the response. In
+// all three cases, the fencing token stays 0.
 func TestAFailedTryLockLeavesNoKey(t *testing.T) {
 	serve(t, func(s *server, a, b, _ *user) {
 		s.inject(lang.Text{EN: "the next response is lost", ZH: "下一個請求會執行，但回應會丟失"}, responseLost)
@@ -100,6 +101,7 @@ func TestTryLockWaitsForARemoval(t *testing.T) {
 			EN: "the delayed request arrives, and deletes jobs/a",
 			ZH: "耽擱的請求到達，刪除了jobs/a",
 		}, arrive)
+		// The old key was created at revision 2 and deleted at 3, so the new key's fencing token is 4.
 		a.expect(ruleBefore, ok, 4)
 	})
 }

@@ -24,7 +24,7 @@ func TestWaitersGetTheLockInOrder(t *testing.T) {
 		lockInTurn(b, c, a)
 		c.expect(ruleWatch, waiting, 0)
 
-		b.expire()
+		b.expire() // deletes b's key at revision 5
 		expect(s, ruleOneRead, requestsLabel, 1, s.requests)
 		c.expect(ruleAhead, ok, 3)
 		label := lang.Text{EN: "revision of c's header", ZH: "c記下的header中的revision"}
@@ -36,7 +36,8 @@ func TestWaitersGetTheLockInOrder(t *testing.T) {
 	})
 }
 
-// When c leaves the queue, d must continue to wait for the users ahead of it.
+// When c leaves the queue, d must continue to wait for the users ahead of it. The four keys are created at revisions
+// 2 to 5, so the fencing token of d is 5 in the end.
 func TestAWaiterLeavesTheMiddleOfTheQueue(t *testing.T) {
 	serve(t, func(s *server, a, b, c *user) {
 		d := s.newUser(0xd)
@@ -46,7 +47,7 @@ func TestAWaiterLeavesTheMiddleOfTheQueue(t *testing.T) {
 		d.expect(ruleAhead, waiting, 0)
 
 		b.expire()
-		expect(s, ruleOneRead, requestsLabel, 1, s.requests)
+		expect(s, ruleOneRead, requestsLabel, 1, s.requests) // only a wakes up
 
 		a.expire()
 		d.expect(ruleAhead, ok, 5)
@@ -60,7 +61,7 @@ func TestAWaiterHasLostItsKey(t *testing.T) {
 		lockInTurn(a, b, c)
 		b.expire()
 		s.delete("jobs/c")
-		s.put("jobs/c")
+		s.put("jobs/c") // created again at revision 7, which becomes c's token
 		a.expire()
 		b.expect(ruleOwnKey, concurrency.ErrSessionExpired, 0)
 		c.expect(ruleOwnKey, ok, 7)
@@ -86,7 +87,7 @@ func TestOnlyTheNextDeletionEndsTheWait(t *testing.T) {
 			s.Tell(lang.Text{EN: "c has read the queue, and does not watch yet", ZH: "c已經讀完佇列，還沒有開始watch"})
 			s.delete("jobs/b")
 		}
-		c.lock()
+		c.lock() // creates jobs/c at revision 8, which becomes c's fencing token
 		c.expect(ruleWatch, ok, 8)
 	})
 }
@@ -112,6 +113,8 @@ func TestFailuresWhileWaiting(t *testing.T) {
 		}, denied)
 		b.expect(ruleWatch, "permission denied", 0)
 
+		// While c waits, its key is replaced by a newer one, at revision 7. When c's read then fails, c must leave
+		// that newer key alone.
 		c.lock()
 		s.delete("jobs/c")
 		s.put("jobs/c")

@@ -21,7 +21,8 @@ const (
 	rounds  = 12 // each round has one crash, and one new order for each office
 )
 
-// TestSalesSurviveCrashes sells seats at three offices concurrently, while members are killed and restarted.
+// TestSalesSurviveCrashes sells seats at three offices concurrently, while members are killed and restarted. Every
+// order must get one seat and keep it, and no seat may be sold twice or skipped.
 func TestSalesSurviveCrashes(t *testing.T) {
 	s := &sale{hall: hallOn(start(t, offices)), rnd: seeds.Trace(90)}
 	s.Tell("%s", seeds.Replay(seeds.Own()))

@@ -27,6 +27,7 @@ func TestAnOrderIsLookedUp(t *testing.T) {
 
 	expect(h, ruleRecord, seatLabel, 37, h.seat(order("ann", 12), nil))
 	expect(h, ruleRecord, seatLabel, 0, h.seat(order("ann", 1), nil))
+	// The response to request 1 is lost. If Seat returns an error, h.seat calls it again.
 	expect(h, ruleUnknown, seatLabel, 37, h.seat(order("ann", 12), faults{1: h.loseResponse}))
 
 	h.Tell(lang.Text{
@@ -46,8 +47,9 @@ func TestAnOrderIsSoldOnce(t *testing.T) {
 	expect(h, ruleNext, seatLabel, 3, h.sell(order("ann", 2), nil))
 }
 
-// Each request of ann's sale is delayed in turn, while another office completes a sale. That sale is first for
-// bob, and then for ann's own order.
+// Each request of ann's sale is delayed in turn, while another office completes a sale. In the first loop, the other
+// office sells to bob, who must get a different seat. In the second, it sells ann's own order, which must use up only
+// one seat.
 func TestTwoOfficesSellConcurrently(t *testing.T) {
 	h := open(t)
 	other := 0
@@ -73,6 +75,9 @@ func TestTwoOfficesSellConcurrently(t *testing.T) {
 	}
 }
 
+// Each request of ann's sale times out in turn, because either the request or its response is lost. Every iteration
+// begins with no seats sold, and h.sell repeats the order after an error. Ann must get seat 1 and no other, so bob
+// gets seat 2.
 func TestASaleSurvivesATimeout(t *testing.T) {
 	h := open(t)
 	for _, lose := range []fault{h.loseRequest, h.loseResponse} {

@@ -24,7 +24,8 @@ var (
 )
 
 // TestTheJudgeFindsClassicBugs plants the bugs that track.json lists in the reference node, one at a time, and
-// expects the checks of each bug's stage to catch it.
+// expects the checks of each bug's stage to catch it. It plants all of them with -own.all, only the three in always
+// if INSIDEETCD_ALL is set, and otherwise none.
 func TestTheJudgeFindsClassicBugs(t *testing.T) {
 	l, err := track.Load(clone)
 	require.NoError(t, err)

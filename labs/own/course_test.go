@@ -144,6 +144,8 @@ func TestACourse(t *testing.T) {
 		"-key", key, "-class", filepath.Join(dir, "class.csv"), "-format", "csv")
 	rows, err := csv.NewReader(strings.NewReader(table)).ReadAll()
 	require.NoError(t, err)
+	// Passing the first check earns 20 points, and "?" marks points that are held because of shared code. The spy
+	// exits if it can escape from the sandbox, so its 20 points show that it could not.
 	for i, want := range []string{
 		"^honest,20[?],",
 		"^spy,20[?],",

@@ -139,6 +139,7 @@ func TestEachLanguage(t *testing.T) {
 
 			program, err := languages.Local(t.Context(), workspace)
 			require.NoError(t, err)
+			// Binary and large contents must pass through the starter code's decoders and encoders unchanged.
 			for _, file := range []string{"\xff", "\x00\xfb", strings.Repeat("abc", 40000)} {
 				requireEcho(t, program, []byte(file))
 			}

@@ -10,8 +10,8 @@ import (
 )
 
 // Two sessions campaign while a third observes every value that the leader announces. The second session is
-// elected when the first resigns. Finally, ResumeElection lets yet another session proclaim and resign in its
-// place.
+// elected when the first resigns. Finally, a fourth session uses ResumeElection to proclaim and resign on
+// behalf of the second.
 func TestElection(t *testing.T) {
 	s := newServer(t)
 	ctx := soon(t)

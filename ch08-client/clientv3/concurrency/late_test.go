@@ -19,16 +19,16 @@ func deletes(request any) bool {
 	return ok && len(txn.Success) == 1 && txn.Success[0].GetRequestDeleteRange() != nil
 }
 
-// The holder calls Lock again. That call fails, and the request that removes its key is delayed. A
-// subsequent Unlock must still release the lock.
+// The holder calls Lock again, and that call fails. The network delays the request that cleans up after the
+// failure. An Unlock that is called during the delay must still release the lock.
 func TestUnlockAfterAFailedLock(t *testing.T) {
 	s := newServer(t)
 	m := concurrency.NewMutex(s.session(), "lock")
 	require.NoError(t, m.Lock(soon(t)))
 
 	short, cancel := context.WithCancel(soon(t))
-	// The slow network makes Lock fail, by canceling its context. The slower one, which then replaces it, holds
-	// back every request until healed is closed.
+	// The test installs two networks in turn. The first, slow, makes Lock fail by canceling its context. The
+	// second, slower, holds back every request until healed is closed.
 	slow, healed := network(func(ctx context.Context, _ any, _ func(context.Context) error) error {
 		cancel()
 		<-ctx.Done()
@@ -45,11 +45,11 @@ func TestUnlockAfterAFailedLock(t *testing.T) {
 	require.Equal(t, context.Canceled, <-failed)
 	require.Equal(t, context.Canceled, m.Unlock(short), "Unlock returns, and continues in the background")
 	close(healed)
-	requireWaiting(t, s.client(), "lock", 0)
+	requireWaiting(t, s.client(), "lock", 0) // Even the holder's key is gone.
 }
 
-// The program stops waiting but keeps its lease for other locks, so its key has to be removed even if
-// the first attempt fails.
+// A waiter cancels its Lock call, but its lease lives on, so its key will not expire. The client must therefore
+// delete the key, and try again when the first delete fails.
 func TestACanceledLockRetriesRemovingItsKey(t *testing.T) {
 	s := newServer(t)
 	owner, lease := concurrency.NewMutex(s.session(), "lock"), s.session().Lease()
@@ -69,11 +69,12 @@ func TestACanceledLockRetriesRemovingItsKey(t *testing.T) {
 	s.network.Store(&noLeader)
 	leave()
 	require.Equal(t, context.Canceled, <-waiting)
-	requireWaiting(t, s.client(), "lock", 1)
+	requireWaiting(t, s.client(), "lock", 1) // Only the owner's key is left.
 }
 
-// A waiter leaves the queue, and later gets the lock with the same session. Then the request with which
-// it left arrives a second time. That request must not release the lock.
+// A waiter gives up and deletes its key. Later it gets the lock with the same session, and so with a key of the
+// same name. A duplicate of the old delete request then arrives, and must not release the lock. P1 is an
+// invariant in queue.go.
 func TestALateDeleteDoesNotReleaseTheLock(t *testing.T) {
 	s := newServer(t)
 	a, b := concurrency.NewMutex(s.session(), "lock"), concurrency.NewMutex(s.session(), "lock")

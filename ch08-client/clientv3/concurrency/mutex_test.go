@@ -19,7 +19,7 @@ func TestWaitersGetTheLockInOrder(t *testing.T) {
 	c := concurrency.NewMutex(s.session(), "lock")
 	require.NoError(t, a.Lock(ctx))
 	require.Equal(t, concurrency.ErrLocked, b.TryLock(ctx))
-	requireWaiting(t, s.client(), "lock", 1)
+	requireWaiting(t, s.client(), "lock", 1) // The count includes the owner. The failed TryLock left no key.
 	second := later(func() error { return b.Lock(ctx) })
 	requireWaiting(t, s.client(), "lock", 2)
 	third := later(func() error { return c.Lock(ctx) })
@@ -41,7 +41,7 @@ func TestWaitersGetTheLockInOrder(t *testing.T) {
 	require.NoError(t, b.Unlock(ctx))
 	require.NoError(t, <-third)
 	require.Greater(t, c.FencingToken(), token, "the token grows from holder to holder")
-	require.Equal(t, concurrency.ErrLockReleased, b.Unlock(ctx))
+	require.Equal(t, concurrency.ErrLockReleased, b.Unlock(ctx)) // b has already unlocked.
 }
 
 // When the lock is released, only the next waiter wakes up, and it sends a single read (invariant P4 in

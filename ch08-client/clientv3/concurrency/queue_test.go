@@ -50,9 +50,9 @@ func (l *simQueue) delete(rev int64) {
 	}
 }
 
-// TestAQueueHasOneOwner runs random histories in which waiters proceed at any speed and leases expire at
-// any time. Only the waiter with the oldest key takes the lock, every waiter gets it eventually, and
-// deleting a key causes at most one waiter to read the queue again (P1, P2, P4).
+// TestAQueueHasOneOwner runs random histories in which waiters proceed at any speed and leases expire at any
+// time. Only the waiter with the oldest key takes the lock, every waiter gets it eventually, and deleting a key
+// causes at most one waiter to read the queue again (invariants P1, P2 and P4 in queue.go).
 func TestAQueueHasOneOwner(t *testing.T) {
 	for seed := range uint64(300) {
 		random := rand.New(rand.NewPCG(seed, 0))

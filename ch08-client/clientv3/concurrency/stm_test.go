@@ -71,7 +71,10 @@ func TestReadCommittedMayReadMoreKeysThanFitInATransaction(t *testing.T) {
 
 // TestIsolation checks how many attempts each isolation level needs if another client writes during the first
 // attempt. That client changes a key that the transaction has read (column read), a key that it only writes
-// (written), or a key that it is about to read for the first time (between).
+// (written), or a key that it is about to read for the first time (between). A second attempt is needed if a
+// key that the level checks has changed since the transaction read it. ReadCommitted checks no keys, and only
+// SerializableSnapshot checks the keys that are written. The two serializable levels read all keys at the
+// revision of the first read, so in the third case they see "old" and must retry.
 func TestIsolation(t *testing.T) {
 	s := newServer(t)
 	c := s.client()
@@ -82,7 +85,7 @@ func TestIsolation(t *testing.T) {
 	for name, row := range map[string]struct {
 		level                  concurrency.Isolation
 		read, written, between int    // the number of attempts in each of the three cases below
-		seen                   string // the value that the second read returns
+		seen                   string // what the first attempt reads from b in the third case
 	}{
 		"serializable snapshot": {concurrency.SerializableSnapshot, 2, 2, 2, "old"},
 		"serializable":          {concurrency.Serializable, 2, 1, 2, "old"},

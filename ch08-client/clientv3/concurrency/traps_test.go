@@ -16,7 +16,7 @@ import (
 // Each test in this file covers one thing that commonly goes wrong with a lock.
 
 // A Lock whose context is canceled removes its key from the queue, and its session can wait again later. Unlock
-// releases the lock even if its context is already canceled.
+// releases the lock even if its context is already canceled. P3 is an invariant in queue.go.
 func TestContextEndsWhileWaiting(t *testing.T) {
 	s := newServer(t)
 	ctx := soon(t)
@@ -38,6 +38,8 @@ func TestContextEndsWhileWaiting(t *testing.T) {
 	require.NoError(t, <-waiting, "the session can wait again")
 }
 
+// The sessions queue in the order a, b, c, and then the key of b is deleted. So c gets the lock before b, which
+// has to rejoin with a new key (invariants P1 and P2 in queue.go).
 func TestAWaiterWhoseKeyIsDeletedRejoinsTheQueue(t *testing.T) {
 	s := newServer(t)
 	ctx, client := soon(t), s.client()

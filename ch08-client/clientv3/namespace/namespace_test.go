@@ -23,7 +23,8 @@ func soon(t *testing.T) context.Context {
 	return ctx
 }
 
-// TestTheWorkedExample checks the example of the package comment.
+// A namespace adds its prefix to the key and the range end of a request, and strips it from the keys of a
+// response. A range without an end stops at "app0", the first key after the namespace, because "0" follows "/".
 func TestTheWorkedExample(t *testing.T) {
 	p := prefix("app/")
 	for _, c := range []struct{ op, sent clientv3.Op }{
@@ -40,9 +41,9 @@ func TestTheWorkedExample(t *testing.T) {
 	require.Equal(t, "a", string(kv.Key))
 }
 
-// TestANamespaceBehavesLikeAClusterOfItsOwn executes the same operations in a store of their own and in
-// a namespace of a shared store. The shared store has other keys directly before and after the
-// namespace. Every response, error and event has to be the same (N1, N2).
+// TestANamespaceBehavesLikeAClusterOfItsOwn executes the same operations in a store of their own and in a
+// namespace of a shared store. The shared store has other keys directly before and after the namespace. Every
+// response, error and event has to be the same (invariants N1 and N2 of the type prefix).
 func TestANamespaceBehavesLikeAClusterOfItsOwn(t *testing.T) {
 	ctx := soon(t)
 	for _, p := range []string{"app/", "\xff", "a\xff\xff", "\x00", "a\x00"} {

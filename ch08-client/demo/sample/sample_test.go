@@ -13,8 +13,8 @@ import (
 	"insideetcd/ch08-client/v3rpc/v3rpctest"
 )
 
-// In the expected traces, each line shows a goroutine and the steps that it takes. It then passes the
-// request to the goroutine on the next line.
+// Each line of an expected trace names a goroutine and the steps that it takes. The request then passes to the
+// goroutine on the next line.
 func TestARequestIsTracedFromTheClientAndBack(t *testing.T) {
 	member, client := &trail.Recorder{Member: "m1"}, &trail.Recorder{Member: "client"}
 	endpoint := v3rpctest.StartTraced(t, member.Hook)

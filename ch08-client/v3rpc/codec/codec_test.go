@@ -96,8 +96,9 @@ func answers(t testing.TB) []encodings {
 	}
 }
 
-// The codec writes the same bytes as the protobuf library does for the generated message. (All these
-// messages have their fields in the order of their numbers.)
+// Each response comes in two forms: own is the type that the server uses, and proto is the generated message.
+// For both, the codec must write the same bytes as the protobuf library, and it must be able to read them back.
+// Comparing bytes works because these messages declare their fields in the order of their numbers.
 func TestCodecWritesTheProtobufEncoding(t *testing.T) {
 	for _, a := range answers(t) {
 		t.Run(a.name, func(t *testing.T) {
@@ -143,20 +144,21 @@ func (p *overwritingPool) Put(b *[]byte) {
 	}
 }
 
-// The caller may reuse a message after Marshal (C1). After Free, the pool may overwrite the buffer, and
-// every buffer is returned to it exactly once (C2).
+// The caller may overwrite a message after Marshal without changing the encoded bytes. After Free, every buffer
+// must have been returned to the pool exactly once. C1, C2 and C4 in the doc comment of Codec state these
+// rules.
 func TestCodecReturnsBuffersToThePool(t *testing.T) {
 	pool := &overwritingPool{}
 	c := Codec{pool: pool}
 	for i := range answers(t) {
-		a := answers(t)[i] // with its own stored bytes
+		a := answers(t)[i] // Get a fresh copy, because the loop clears the key-value pairs.
 		want, err := proto.Marshal(a.proto)
 		require.NoError(t, err)
 		out, err := c.Marshal(a.own)
 		require.NoError(t, err)
-		if r, ok := a.own.(*apply.RangeResponse); ok && len(out) == 1 { // Otherwise gRPC still reads the parts (C4).
+		if r, ok := a.own.(*apply.RangeResponse); ok && len(out) == 1 { // Several buffers would share its memory.
 			for _, kv := range r.Kvs {
-				clear(kv) // the stored bytes are reused
+				clear(kv) // Simulate the reuse of the memory.
 			}
 		}
 		require.True(t, bytes.Equal(want, out.Materialize()), a.name)
@@ -171,7 +173,7 @@ type splitMessage struct{ recycled int }
 func (m *splitMessage) Pieces() (before, list, behind []byte) { return nil, make([]byte, 16<<10), nil }
 func (m *splitMessage) Recycle()                              { m.recycled++ }
 
-// C4: the memory of an encoded message is not reused until gRPC has finished with it.
+// The memory of an already encoded message is not reused until gRPC has finished with it (rule C4 of Codec).
 func TestAnEncodedMessageIsRecycledAfterItIsSent(t *testing.T) {
 	message := new(splitMessage)
 	out, err := Codec{}.Marshal(message)
@@ -185,7 +187,8 @@ func TestAnEncodedMessageIsRecycledAfterItIsSent(t *testing.T) {
 	require.Equal(t, 1, message.recycled)
 }
 
-// C3: a decoded message does not change when gRPC recycles the receive buffer.
+// A decoded message does not change when gRPC recycles the receive buffer (rule C3 of Codec). The pool
+// overwrites each buffer that Free returns to it.
 func TestCodecCopiesWhatItDecodes(t *testing.T) {
 	pool := &overwritingPool{}
 	put := &pb.RequestOp{

@@ -50,6 +50,8 @@ func TestADeepRequestIsReadOnce(t *testing.T) {
 	require.Less(t, after.TotalAlloc-before.TotalAlloc, uint64(20*len(text)))
 }
 
+// Decoding a million JSON values would take hundreds of megabytes. The gateway counts the values first, and
+// refuses the request, although the body is below the size limit of 4 MiB.
 func TestAMillionValuesAreNotDecoded(t *testing.T) {
 	text := `{"compare":[{}` + strings.Repeat(",{}", 1_000_000) + `]}`
 	_, err := newInput(strings.NewReader(text), 4<<20).only(new(pb.TxnRequest).ProtoReflect().Type())

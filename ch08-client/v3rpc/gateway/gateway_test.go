@@ -139,7 +139,7 @@ func TestAWatchRespondsWhileItsBodyIsOpen(t *testing.T) {
 func TestAStreamErrorReachesTheClient(t *testing.T) {
 	u, address := serving(t, 1<<20)
 	up, down, _ := openWatch(t, address)
-	_, err := io.WriteString(up, `{"create_request":{"watch_id":9}}`)
+	_, err := io.WriteString(up, `{"create_request":{"watch_id":9}}`) // The fake server fails after it confirms ID 9.
 	require.NoError(t, err)
 	readUntil(t, down, `{"result":{"watch_id":"9","created":true}}`)
 	rest, err := io.ReadAll(down)
@@ -167,9 +167,9 @@ func TestAWatchContinuesAfterTheEndOfItsBody(t *testing.T) {
 	u.waitEnd(t)
 }
 
-// Each row has a request, the expected HTTP status, and a part of the expected body. The fake Put responds with
-// the metadata that it received: the values of "authorization" and "token", and the number of values of
-// "grpcgateway-accept", which the gateway adds to every call.
+// Each row has a request, the expected HTTP status, and a part of the expected body. The fake Put fails with
+// PermissionDenied (403), and its message lists the metadata that it received: the values of "authorization"
+// and "token", and the number of values of "grpcgateway-accept", which the gateway adds to every call.
 func TestUnusualRequests(t *testing.T) {
 	_, address := serving(t, 4096)
 	deep := strings.Repeat(`{"success":[{"request_txn":`, maxDepth) + "{}" + strings.Repeat("}]}", maxDepth)

@@ -20,6 +20,7 @@ import (
 // Eight clients request a large value and do not read the response. Another client's read must take no virtual
 // time, which shows that it did not wait. An hour later, the eight can still read their whole responses.
 func TestUnreadResponsesNeitherDelayOthersNorAreCutOff(t *testing.T) {
+	// The limit of 100 connections is never reached. "bGFyZ2U=" is base64 for "large", a key with 300 KiB.
 	withLimits(t, 100, func(m *limited) {
 		var readers []*bufio.Reader
 		for range 8 {
@@ -43,6 +44,7 @@ func TestUnreadResponsesNeitherDelayOthersNorAreCutOff(t *testing.T) {
 
 // The memory of a large response is reused for later ones, but only after it has been sent.
 func TestConcurrentLargeResponsesDoNotOverwriteEachOther(t *testing.T) {
+	// The limit of 100 connections is never reached.
 	withLimits(t, 100, func(m *limited) {
 		conn := m.client("clients")
 		defer conn.Close()
@@ -66,7 +68,9 @@ func TestConcurrentLargeResponsesDoNotOverwriteEachOther(t *testing.T) {
 	})
 }
 
-// Some clients, such as OpenStack's etcd3gw, parse each HTTP chunk of a stream as one JSON value.
+// Some clients, such as OpenStack's etcd3gw, parse each HTTP chunk of a stream as one JSON value. Even a large
+// message must therefore be a single chunk. Each request here receives the 300 KiB value of the key "large"
+// ("bGFyZ2U=" in base64) or a part of a snapshot. The v3 watch first receives a confirmation.
 func TestEachMessageOfAStreamIsOneChunk(t *testing.T) {
 	for _, c := range []struct {
 		name     string
@@ -79,6 +83,7 @@ func TestEachMessageOfAStreamIsOneChunk(t *testing.T) {
 		{"v2 stream", get("/v2/keys/large?wait=true&waitIndex=1&stream=true"), 1},
 	} {
 		t.Run(c.name, func(t *testing.T) {
+			// The limit of 100 connections is never reached.
 			withLimits(t, 100, func(m *limited) {
 				response := bufio.NewReader(m.dial(c.request))
 				m.skipHeader(response)

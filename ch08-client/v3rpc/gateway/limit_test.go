@@ -185,8 +185,9 @@ func (m *limited) enableAuth() {
 	require.NoError(m.t, err)
 }
 
-// Clients without a token occupy all the connections that the member allows. The member must close one
-// of them to let root in, even though they have open streams.
+// Two clients without a token occupy both connections that the member allows. The member must close one of the
+// connections to let root in, even though both have open streams. In the table, calls(1, ...) opens one gRPC
+// stream. The number after a method or a body is how many bytes of the request the client holds back.
 func TestOnlyAuthenticatedStreamsProtectTheirConnections(t *testing.T) {
 	for name, send := range map[string][]byte{
 		"a watch without a request": calls(1, "Watch/Watch", 0),
@@ -219,7 +220,8 @@ func TestOnlyAuthenticatedStreamsProtectTheirConnections(t *testing.T) {
 	}
 }
 
-// Many HTTP clients do not repeat a request when they find that a pooled connection has been closed.
+// Many HTTP clients do not repeat a request when they find that a pooled connection has been closed. So an idle
+// connection must stay open as long as the member is below its limit, which is two connections here.
 func TestAnIdleConnectionStaysOpenWhileThereIsRoom(t *testing.T) {
 	withLimits(t, 2, func(m *limited) {
 		request := get("/v2/keys/missing")
@@ -241,12 +243,14 @@ func TestAnIdleConnectionStaysOpenWhileThereIsRoom(t *testing.T) {
 // so neither may be closed to make room for a new client.
 func TestAWatcherKeepsItsConnection(t *testing.T) {
 	withLimits(t, 2, func(m *limited) {
-		m.dial(calls(1, "Watch/Watch", 0, watchOf([]byte("a"), 0)))
-		m.dial(post("/v3/watch", `{"create_request":{"key":"YQ=="}}`, 1))
+		m.dial(calls(1, "Watch/Watch", 0, watchOf([]byte("a"), 0)))       // one stream with a complete request
+		m.dial(post("/v3/watch", `{"create_request":{"key":"YQ=="}}`, 1)) // The body lacks 1 byte, so it stays open.
 		m.requireNoRoom()
 	})
 }
 
+// An authenticated long poll occupies the only connection that the member allows. The member must not close it
+// to make room for a new client.
 func TestAV2UsersLongPollKeepsItsConnection(t *testing.T) {
 	withLimits(t, 1, func(m *limited) {
 		m.enableV2Auth()
@@ -256,12 +260,15 @@ func TestAV2UsersLongPollKeepsItsConnection(t *testing.T) {
 	})
 }
 
+// An authenticated v2 stream occupies the only connection that the member allows. Even after the stream has
+// delivered an event, the member must not close it to make room for a new client.
 func TestAV2UsersStreamKeepsItsConnectionAfterAnEvent(t *testing.T) {
 	withLimits(t, 1, func(m *limited) {
 		m.enableV2Auth()
 		password := base64.StdEncoding.EncodeToString([]byte("root:secret"))
 		conn := m.dial(get("/v2/keys/a?wait=true&stream=true", "Authorization: Basic "+password+"\r\n"))
 		go func() { _, _ = io.Copy(io.Discard, conn) }()
+		// The v2 store keeps the key /a under the path /1/a.
 		_, err := m.member.DoV2(m.t.Context(), &pb.Request{Method: "PUT", Path: "/1/a", Val: "1"})
 		require.NoError(m.t, err)
 		m.requireNoRoom()
@@ -289,8 +296,9 @@ func (m *limited) requireNoRoom() {
 	require.Error(m.t, err, "the new client has to wait, as in etcd 3.4")
 }
 
-// A connection may compute only one password hash at a time. A second sign-in on the same connection
-// waits, and gives up when its context expires.
+// A connection may compute only one password hash at a time. A second sign-in on the same connection waits, and
+// gives up when its context expires. The handler simulates the first hash by signing in from inside RunBcrypt,
+// which holds the semaphore of the connection.
 func TestASignInWaitsForThePasswordSemaphore(t *testing.T) {
 	withLimits(t, 2, func(m *limited) {
 		m.enableAuth()
@@ -323,6 +331,7 @@ func TestAnUnreadSnapshotTimesOut(t *testing.T) {
 		conn := m.dial(append(request, 0, 0, 0, byte(http2.FrameData), byte(http2.FlagDataEndStream), 0, 0, 0, 1))
 		time.Sleep(time.Minute)
 		require.NoError(m.t, conn.SetReadDeadline(time.Now().Add(time.Second)))
+		// Copy returns nil at EOF. If the connection were still open, it would fail at the deadline.
 		_, err := io.Copy(io.Discard, conn)
 		require.NoError(m.t, err, "the server has closed the connection")
 	})

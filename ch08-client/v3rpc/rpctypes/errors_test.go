@@ -40,7 +40,8 @@ func declared(t *testing.T) map[string][2]string {
 	return out
 }
 
-// Every identifier, code and message equals the recorded list, and nothing more is declared.
+// Each row of errors.tsv has the identifier, the gRPC code and the message of an error. The file errors.go must
+// declare exactly those errors.
 func TestErrorsEqualTheRecordedList(t *testing.T) {
 	raw, err := os.ReadFile("testdata/errors.tsv")
 	require.NoError(t, err)
@@ -57,7 +58,7 @@ func TestErrorsEqualTheRecordedList(t *testing.T) {
 		rows++
 	}
 	require.Len(t, got, rows, "errors.go declares an error that is not in the list")
-	require.Greater(t, rows, 60)
+	require.Greater(t, rows, 60) // An empty list must not pass.
 }
 
 // Error maps a gRPC status to the client-side error with the same message. It returns any other error unchanged.

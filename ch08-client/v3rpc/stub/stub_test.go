@@ -23,6 +23,8 @@ var methods = map[string]string{
 	"v3electionpb.Election": "Campaign Proclaim Leader Observe> Resign",
 }
 
+// Each service must have exactly the methods that clients call, which the table "methods" lists. The table marks
+// streaming methods with arrows: "<Watch>" streams in both directions, and "Snapshot>" streams only responses.
 func TestServicesHaveTheirNamesOnTheWire(t *testing.T) {
 	for _, desc := range []grpc.ServiceDesc{
 		KV_ServiceDesc, Watch_ServiceDesc, Lease_ServiceDesc, Cluster_ServiceDesc,

@@ -30,8 +30,10 @@ var exampleTable = []comparison{
 }
 
 // A row shows the median and the range of the CPU time, the operations per second, and the ratio of our CPU time
-// to that of the server in the row. Ratios are taken round by round. Those to etcd 2 are 2, 1/2 and 1, so their
-// median is 1, although the ratio of the medians is 1/2.
+// to that of the server in the row. The example has no CPU times for get-3m.
+//
+// Ratios are taken round by round. Our times are 20, 30 and 80, and those of etcd 2 are 10, 60 and 80. The ratios
+// are 2, 1/2 and 1, so their median is 1, although the ratio of the medians is 1/2.
 func TestTheTableShowsMediansAndRatiosPerRound(t *testing.T) {
 	var out bytes.Buffer
 	printTable(&out, exampleTable)
@@ -51,6 +53,8 @@ func TestTheBestReferenceIsTheCheapestRelease(t *testing.T) {
 	require.Equal(t, "etcd 2", exampleTable[0].best().name)
 }
 
+// In the example, the ratios of the put row range from 0.5 to 2.0, with a median of 1.0. Bars begin at x=220, and
+// the largest ratio gets the full length of 490. So 0.5 is at x=342.5, and 2.0 is at x=710.
 func TestThePictureHasABarForEachRatio(t *testing.T) {
 	svg := picture(exampleTable, "a < b\nsecond note")
 	require.NoError(t, xml.Unmarshal([]byte(svg), new(struct{})))
@@ -61,6 +65,7 @@ func TestThePictureHasABarForEachRatio(t *testing.T) {
 	require.Contains(t, svg, ">second note<")
 }
 
+// wholeTable names the benchmarks that "benchmark compare" runs by default. Each must be a valid argument too.
 func TestAllDefaultRowsExist(t *testing.T) {
 	require.Subset(t, compareCommand().ValidArgs, wholeTable)
 }

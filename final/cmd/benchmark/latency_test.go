@@ -61,18 +61,21 @@ func TestACallWithTheWrongOutcomeIsNotMeasured(t *testing.T) {
 	require.ErrorContains(t, err, "lease 1 no longer exists")
 }
 
-// A round trip takes 20 ms here. The map gives the number of round trips that each duration counts as. It is
-// rounded down, unless the duration is within 5 ms of the next multiple.
+// A round trip takes 20 ms here. The map gives the number of round trips for each duration of a single call. The
+// number is rounded down, unless the duration is within 5 ms of the next multiple of 20 ms.
 func TestTimeForDisksAndCPUsIsNotARoundTrip(t *testing.T) {
 	cond := condition{distance: 20 * ms}
 	for took, want := range map[time.Duration]int{0: 0, 14 * ms: 0, 19 * ms: 1, 20 * ms: 1, 34 * ms: 1, 40 * ms: 2} {
-		require.Equal(t, want, cond.roundTrips(took, 1), took)
+		require.Equal(t, want, cond.roundTrips(took, 1), took) // The 1 is the number of calls.
 	}
 }
 
-// Each cell shows the median latency in milliseconds and, in parentheses, the round trips per call. The last
-// column stays empty for the put, because our earlier build ("before") is not a release, and etcd 1 is faster by
-// only 5 ms.
+// Each cell shows the median latency in milliseconds and, in parentheses, the round trips of 50 ms per call. They
+// are rounded up only from three quarters, so 85 ms is 1 and 90 ms is 2. The row watch-1000 is a series of 1,000
+// calls, and "~" marks a series so slow that its time is extrapolated.
+//
+// The last column stays empty for the put, because our earlier build ("before") is not a release, and etcd 1 is
+// faster by less than half a round trip.
 func TestTheTableNamesTheReleasesThatNeedFewerRoundTrips(t *testing.T) {
 	var out bytes.Buffer
 	c := runner{out: &out, servers: []server{

@@ -188,9 +188,10 @@ func newLoad(t *testing.T, k *fakeKV, name string, o *options) *load {
 	return &load{scenario: s, options: &adapted, conns: conns, members: 1}
 }
 
-// A scenario divides the 300 measured and the 40 warm-up operations by its weight. That leaves 1 and 1 for list,
-// 3 and 1 for list-keys, and 5 and 1 for watch. The fake server counts both kinds, whereas want counts only the
-// measured ones, once for each watcher that they reach.
+// A scenario divides the 300 measured and the 40 warm-up operations by its weight. That leaves 1 and 1 for list
+// (weight 200), 3 and 1 for list-keys (100), 5 and 1 for watch (60), and 200 and 27 for watch-own (1.5). The fake
+// server counts both kinds of operations. The variable want counts only the measured ones, once for each watcher
+// that they reach.
 func TestScenariosSendExactlyTheExpectedRequests(t *testing.T) {
 	o := small()
 	all := o.total + o.warmup
@@ -296,7 +297,7 @@ func TestTheFirstErrorEndsTheLoad(t *testing.T) {
 }
 
 // An incomplete list must end the load with an error, because the time measured for it would be
-// misleading.
+// misleading. The first run writes 150 keys, and the test then deletes one of them.
 func TestIncompleteListsAreErrors(t *testing.T) {
 	for name, want := range map[string]string{
 		"list": "149 keys, want 150", "list-keys": "149 keys",

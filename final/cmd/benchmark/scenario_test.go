@@ -10,7 +10,8 @@ import (
 
 var scenariosOfLeases = []string{"lease-grant", "keep-alive"}
 
-// TestLeaseScenarios uses a real member, because fakeKV has no leases.
+// Each lease scenario must run twice without an error. The test uses a cluster of one real member, because fakeKV
+// has no leases.
 func TestLeaseScenarios(t *testing.T) {
 	for _, name := range scenariosOfLeases {
 		o := small()

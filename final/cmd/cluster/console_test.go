@@ -54,6 +54,7 @@ func TestBadInputIsRejectedAndChangesNothing(t *testing.T) {
 	}
 	_, text := call(t, page+"members/console?member=example.com:2379", "del k")
 	assert.Contains(t, text, "is not running")
+	// With an empty body, call sends a GET instead of a POST.
 	code, _ := call(t, page+"members/console", "")
 	assert.Equal(t, http.StatusNotFound, code, "a GET must be refused, because any site can cause one")
 

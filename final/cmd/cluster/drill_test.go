@@ -39,6 +39,8 @@ func TestTheDrillsAreListedAndMistakesAreRefused(t *testing.T) {
 	require.FileExists(t, filepath.Join(dir, "thesis"))
 }
 
+// The test asks for two hints, restarts the drill with "again", and repairs the cluster with the model solution.
+// After it quits, the drill's directory and its three members must be gone.
 func TestADrillCanBeRepeatedAndLeavesNothingBehind(t *testing.T) {
 	testenv.Long(t)
 	t.Parallel()
@@ -47,6 +49,7 @@ func TestADrillCanBeRepeatedAndLeavesNothingBehind(t *testing.T) {
 	fmt.Fprintln(c.keyboard, "hint\nhint\nagain")
 	c.await(`(?s)Hint 1 of 3.*Hint 2 of 3.*== The shop has no prices ==`)
 
+	// $ALL lists the addresses of the members, which the last check needs.
 	script := ". ./env; echo $ALL\n" + incident.Find("no-prices").Solution()
 	repair := exec.CommandContext(t.Context(), "sh", "-ec", script)
 	repair.Dir = dir

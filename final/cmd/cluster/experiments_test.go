@@ -17,12 +17,15 @@ import (
 
 const projectRoot = "../../.."
 
+// The experiments are the sections "Five minutes at a cluster" of the lessons. The test runs their commands on
+// this project's server, and checks the results.
 func TestTheExperiments(t *testing.T) {
 	testenv.Long(t)
 	t.Parallel()
 	runExperiments(t)
 }
 
+// The commands in the lessons' sections "Five minutes at a cluster" must also work on the real etcd.
 func TestTheExperimentsOnEtcd37(t *testing.T) {
 	testenv.Long(t)
 	t.Parallel()

@@ -21,8 +21,11 @@ func cutOff(all []memberStatus, number int, term uint64, follows int) []memberSt
 	return all
 }
 
-// Each row has the statuses of the members (see the function members), the expected summary, a part of the
-// expected explanation, and the number of the walk through the code that the page links to.
+// Each row has the statuses of the members, the expected summary, a part of the expected explanation, and the
+// number of the walk through the code that the page links to.
+//
+// The function members takes a term and then the leader that each member follows, or 0 if the member does not
+// respond, or -1 if it was killed. cutOff(all, 3, 7, 0) disconnects m3, and leaves it in term 7 without a leader.
 func TestDescribeExplainsTheClusterState(t *testing.T) {
 	behind := cutOff(members(3, 1, 1, 1), 3, 7, 0)
 	behind[0].Commit, behind[2].Commit = 22, 19
@@ -49,7 +52,7 @@ func TestDescribeExplainsTheClusterState(t *testing.T) {
 // m2 becomes the leader, and the text must explain why the entry has survived.
 func TestDescribeReportsTheFateOfATracedEntry(t *testing.T) {
 	const index, term = 9, 2
-	m := newMoment(members(term, 1, 1, 1), time.Time{})
+	m := newMoment(members(term, 1, 1, 1), time.Time{}) // All three members follow m1.
 	m.Members[0].Commit = index
 	m.Members[1].Inside = &state{Entries: []entry{{Index: index, Term: term}}}
 	m.Members[2].Inside = &state{Entries: []entry{{Index: index, Term: term - 1}}} // a different entry
@@ -59,6 +62,8 @@ func TestDescribeReportsTheFateOfATracedEntry(t *testing.T) {
 	require.Regexp(t, "Entry 9 survived because.* m2 needed a vote", describe(m, index, term, lang.English).Why)
 }
 
+// A trace is looked up by the millisecond in which its request was sent. The test adds one trace too many, so the
+// oldest one, at 0 ms, is dropped.
 func TestTheLastRequestsAreKept(t *testing.T) {
 	var past history
 	for at := range int64(maxTraces + 1) {
@@ -71,6 +76,8 @@ func TestTheLastRequestsAreKept(t *testing.T) {
 // Between 30 s and 70 s, m1 is killed, m2 takes over, m1 returns and m3 is cut off. The timeline must show those
 // events and m1's roles, with times in milliseconds. momentAt finds the latest moment up to a given time, or
 // else the oldest one that is kept.
+//
+// The function members takes a term and then the leader that each member follows, or -1 if the member was killed.
 func TestTheLastMinuteIsKept(t *testing.T) {
 	var past history
 	for _, step := range []struct {
@@ -90,12 +97,15 @@ func TestTheLastMinuteIsKept(t *testing.T) {
 	s := newStrip(all, lang.English)
 	wantEvents := []event{{40_000, "m1 killed"}, {42_000, "m2 leads"}, {50_000, "m1 started"}, {70_000, "m3 cut off"}}
 	require.Equal(t, wantEvents, s.Events)
+	// A span has a start, an end, a term and a role. The lane also lists the times of m1's faults.
 	wantSpans := []span{{30_000, 40_000, 2, "leader"}, {40_000, 50_000, 2, down}, {50_000, 70_000, 3, "follower"}}
 	require.Equal(t, lane{"m1", wantSpans, []int64{40_000}}, s.Lanes[0])
 	require.EqualValues(t, 40_000, momentAt(all, 41_999).At)
 	require.EqualValues(t, 30_000, momentAt(all, -1).At)
 }
 
+// An open page keeps reading the history. After each read, isWanted stays true until pageTimeout has passed, which
+// is longer than watchPoll, the time between two polls of the members.
 func TestMembersAreInspectedOnlyWhileAPageIsOpen(t *testing.T) {
 	var past history
 	now := time.Now()

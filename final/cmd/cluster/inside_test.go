@@ -64,6 +64,7 @@ func TestAMemberReportsItsLogAndItsKeys(t *testing.T) {
 		require.Equal(t, "leader", log.Role)
 
 		space := reader.read(ctx).Keyspace
+		// Each line lists the history of a key as value@revision, newest first. A dagger is a deletion.
 		require.Equal(t, []string{"a: 2@6 †@4 1@2", "b: 2@5 1@3"}, lives(space))
 		require.Equal(t, []bool{false, true}, []bool{space.Keys[0].Leased, space.Keys[1].Leased})
 

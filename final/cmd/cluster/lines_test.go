@@ -98,6 +98,7 @@ func TestARecordingKeepsTheLinesOfAKilledMember(t *testing.T) {
 	})
 	assert.True(t, lines[leader.Name].Has(handlers, putHandler))
 	assert.False(t, lines[leader.Name].Has(handlers, deleteHandler))
+	// The console must not send a get of its own, which would add unrelated lines to the recording.
 	assert.False(t, lines[leader.Name].Has(handlers, getHandler), "the console has sent a request of its own")
 	assert.False(t, lines[follower.Name].Has(handlers, putHandler))
 	assert.NotEmpty(t, lines[follower.Name]["raft/raft.go"])
@@ -118,8 +119,9 @@ func TestTheRealEtcdRunsOnlyAsEveryMember(t *testing.T) {
 
 var recordEvents = flag.Bool("record", false, "record the events in final/upstream/recordings.json again")
 
-// TestRecordEvents does nothing without -record. The book's etcd never changes, so the recordings need to be made
-// again only to add an event.
+// With -record, TestRecordEvents regenerates final/upstream/recordings.json, which lists the source lines that the
+// book's etcd runs for events such as a put or an election. Without the flag, it does nothing. The book's etcd
+// never changes, so the file needs to be regenerated only to add an event.
 func TestRecordEvents(t *testing.T) {
 	if !*recordEvents {
 		return

@@ -127,12 +127,12 @@ func TestMembersFailAndReturn(t *testing.T) {
 	t.Parallel()
 	c := start(t, t.TempDir())
 	c.insist("status", `m\d .*running .*leader`)
-	// A follower has received the entry before it is committed.
+	// The trace must show that a follower received the entry before the entry was committed.
 	c.insist("trace put k v", `(?s)The path of one request \(put k v\).*kvServer.*Process.*from the leader.*it is committed.*The client has the response`)
 	require.NotContains(t, c.String(), "m1 | ", "logs are shown when they are asked for")
 	require.Equal(t, 3, strings.Count(c.do("log m1 3"), "m1 | level="))
 
-	c.await(`is the leader`) // The command must have seen m1 before m1 is killed.
+	c.await(`is the leader`) // The cluster program must have polled m1 before m1 is killed.
 	require.Contains(t, c.do("k1"), "m1 was killed")
 	c.await(`m[23] is the (new )?leader`) // m1 may have been a follower
 	require.Regexp(t, `m1 +[0-9a-f]{16} +killed`, c.do("status"))
@@ -140,7 +140,7 @@ func TestMembersFailAndReturn(t *testing.T) {
 	require.Contains(t, c.do("r1"), "m1 is starting")
 	c.await(`(?s)m1 was killed.*m1 is back in the cluster`)
 
-	code, _ := call(t, c.page()+"members/m2/partition", "-")
+	code, _ := call(t, c.page()+"members/m2/partition", "-") // Any nonempty body makes the request a POST.
 	require.Equal(t, http.StatusOK, code)
 	_, text := call(t, c.page()+"members/", "")
 	require.Regexp(t, `^m1 .*\nm2 .*disconnected.*\nm3 .*\n$`, text)
@@ -175,6 +175,7 @@ func TestRequestsCanBeTyped(t *testing.T) {
 	c.insist("del a", `]\n[01]\n`) // a del that has failed may have taken effect
 	c.await(`]\nDELETE\na\n`)
 
+	// The watch of the key a is still running, and counts toward the limit.
 	for range maxWatches - 1 {
 		c.insist("watch b", "Watching for changes")
 	}
@@ -252,7 +253,9 @@ func TestAWebPageCanDoNothingToTheCluster(t *testing.T) {
 	c.quit()
 }
 
-// The data directories contain the peer URLs, so a restarted cluster must use the same ports.
+// The data directories contain the peer URLs, so a restarted cluster must use the same ports. The first start
+// picks free ports, and the second must keep them despite -port 2379. A start with a different number of members
+// is refused.
 func TestAClusterKeepsItsAddresses(t *testing.T) {
 	testenv.Long(t)
 	t.Parallel()
@@ -267,6 +270,8 @@ func TestAClusterKeepsItsAddresses(t *testing.T) {
 	require.ErrorContains(t, <-start(t, dir, "-n", "5").ended, "has 3 members, not 5")
 }
 
+// A cluster has 1 to 9 members, and 3 by default, so there is no member 4. The program "x" does not exist, "2="
+// names no program, and "strom" is a misspelled subcommand.
 func TestInvalidFlagsAreRefused(t *testing.T) {
 	for _, args := range [][]string{
 		{"-n", "0"}, {"-n", "10"}, {"-use", "x"}, {"-use", "2="}, {"-use", "4=/bin/etcd"}, {"-port", "x"},
@@ -286,6 +291,9 @@ func fakeEtcd(t *testing.T, version string) string {
 	return path
 }
 
+// etcd 3.6 can share a cluster with 3.5, but not with 3.4 or with this project's server. "-use 2=PROGRAM" selects
+// the program of m2, and "-use PROGRAM" that of all other members. By default, a member runs this project's
+// server.
 func TestUseRejectsVersionsThatCannotShareACluster(t *testing.T) {
 	etcd34, etcd35, etcd36 := fakeEtcd(t, "3.4.23"), fakeEtcd(t, "3.5.33"), fakeEtcd(t, "3.6.14")
 	parseArgs := func(args ...string) (options, error) {

@@ -88,6 +88,7 @@ func TestTheListOfCommandsFitsTheScreen(t *testing.T) {
 func TestTheBannerInAWorkspaceNamesCommandsThatWorkThere(t *testing.T) {
 	var out strings.Builder
 	o := options{root: "/my clone", node: "./mynode"}
+	// The last two arguments, the page's address and whether the sources were found, do not matter here.
 	greet(newScreen(&out, o), o, new(localcluster.Cluster), "", true)
 
 	require.Contains(t, out.String(), `go run -C "/my clone" ./final/cmd/etcdctl`)

@@ -56,6 +56,8 @@ func TestAStormNoticesAWriteThatItDidNotMake(t *testing.T) {
 	require.FileExists(t, "storm-1.html")
 }
 
+// Each entry of the map is an expected message and the arguments that cause it. In the last entry, the go command
+// stands for a server that starts but exits immediately.
 func TestAStormExplainsWhyItCannotStart(t *testing.T) {
 	for want, args := range map[string][]string{
 		`"flood" is not one of kill,`: {"-faults", "kill,flood"},
@@ -79,10 +81,12 @@ func TestRepeatCommandKeepsTheSeedAndTheArguments(t *testing.T) {
 		require.Equal(t, "go run ./final/cmd/cluster storm "+want, repeatCommand(args, 7))
 	}
 
+	// The labs program appends -labs and its own flags to what the user typed. Those must be left out.
 	fromLabs := []string{"-for", "1m", "-labs", "-node", "./mynode"}
 	require.Equal(t, "go run ./labs cluster storm -for 1m -seed 7", repeatCommand(fromLabs, 7))
 }
 
+// A storm is inconclusive if more than 90% of its requests got no response, unless it has found a violation.
 func TestAStormInWhichNearlyAllRequestsFailIsInconclusive(t *testing.T) {
 	for _, c := range []struct {
 		verdict storm.Verdict

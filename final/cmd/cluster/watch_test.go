@@ -34,6 +34,9 @@ func members(term uint64, follows ...int) (answers []memberStatus) {
 	return answers
 }
 
+// Each step is a poll of the members, with the time since the previous poll. The function members takes a term and
+// then the leader that each member follows, or 0 if the member does not respond, -1 if it was killed, or -2 if it
+// exited by itself.
 func TestEachChangeIsReportedOnce(t *testing.T) {
 	for language, want := range map[lang.Language]string{
 		lang.English: `m1 is the leader (term 2).
@@ -84,6 +87,7 @@ m2 | disk full
 func TestLeaderlessTimeStartsWhenTheOldLeaderWasLastSeen(t *testing.T) {
 	var out strings.Builder
 	v := newChanges(newScreen(&out, options{}))
+	// All members follow m1 in term 2 until second 60, and m2 in term 3 a second later.
 	v.update(members(2, 1, 1, 1), time.Unix(0, 0))
 	v.update(members(2, 1, 1, 1), time.Unix(60, 0))
 	v.update(members(3, 2, 2, 2), time.Unix(61, 0))
@@ -92,6 +96,9 @@ func TestLeaderlessTimeStartsWhenTheOldLeaderWasLastSeen(t *testing.T) {
 
 // leaderOf names a member only if a majority of all members follow it, and otherwise returns "". In the last
 // row, m1 and m2 still follow m1 in term 2, while the other three follow m3 in term 3.
+//
+// The function members takes a term and then the leader that each member follows, or 0 if the member does not
+// respond, or -1 if it was killed.
 func TestALeaderIsFollowedByAMajority(t *testing.T) {
 	for _, row := range []struct {
 		answers []memberStatus

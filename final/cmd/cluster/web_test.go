@@ -126,6 +126,8 @@ func TestTheLivePageWorksWithoutSources(t *testing.T) {
 	c.quit()
 }
 
+// The member runs the real etcd, which cannot report its log and keys (Inside) or trace a request. The live page
+// must still show its status, and the console must work.
 func TestADifferentEtcdIsShownWithItsStatusOnly(t *testing.T) {
 	t.Parallel()
 	c := start(t, t.TempDir(), "-n", "1", "-use", "1="+testenv.Reference(t))

@@ -193,7 +193,7 @@ func TestOneErrorNamesAllRefusedFlags(t *testing.T) {
 		named, _, _ := strings.Cut(strings.TrimPrefix(alone.Error(), "not supported: "), "; remove")
 		require.ErrorContains(t, err, named, "one error must name every refused flag")
 	}
-	require.NotContains(t, err.Error(), "http://a", "values may be secret")
+	require.NotContains(t, err.Error(), "http://a", "values may be secret") // This is the value of --discovery.
 
 	// Unknown flags are also reported together, and so are conflicting or invalid environment variables.
 	_, err = parse([]string{"--bogus", "--name=a", "--other=7", "-third"}, nil)

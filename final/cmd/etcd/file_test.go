@@ -52,6 +52,7 @@ nothing:
 		c := o.cfg
 		require.Equal(t, path, o.configFile)
 		require.Equal(t, "m1", c.Name, "other flags and variables must be ignored")
+		// The default of 5 applies, despite ETCD_MAX_WALS=9.
 		require.EqualValues(t, 5, c.MaxWalFiles, "a variable must be ignored even if the file omits that setting")
 		require.Equal(t, "/var/lib/etcd", c.Dir)
 		require.Len(t, c.ListenClientUrls, 2)
@@ -83,6 +84,8 @@ func TestTheLastOfARepeatedKeyWins(t *testing.T) {
 	require.Equal(t, []string{"name in line 1 of the configuration file is overridden by a later line"}, o.warnings)
 }
 
+// The map gives a part of the one-line error for each file. The heartbeat interval is invalid because the election
+// timeout, 1000 ms by default, must be at least five times as long.
 func TestInvalidConfigFilesAreRejected(t *testing.T) {
 	for text, want := range map[string]string{
 		"a: [":                           "did not find expected node content",

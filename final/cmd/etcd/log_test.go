@@ -34,6 +34,7 @@ func logged(t *testing.T, o logOptions, write func(*slog.Logger)) string {
 // Programs that collect logs depend on the names of these fields, and some also depend on their order.
 func TestLogLinesMatchZap(t *testing.T) {
 	line := logged(t, logOptions{level: "info", logger: "zap"}, func(lg *slog.Logger) {
+		// The String method of stringer returns "8e9e".
 		lg.With("member", stringer{}).Warn("a \"word\"",
 			"took", 1500*time.Millisecond, "urls", []string{"a", "b"}, "error", errors.New("no"), "n", 7)
 		lg.Debug("not asked for")

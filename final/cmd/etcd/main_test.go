@@ -90,8 +90,9 @@ func startServerIn(t *testing.T, environ []string, args ...string) *server {
 	return s
 }
 
-// Scripts wait for the log line "ready to serve client requests", so the server must respond to requests
-// as soon as it has logged that line.
+// Scripts wait for the log line "ready to serve client requests", as startServer does, so the server must respond
+// to requests as soon as it has logged that line. The test also checks two other lines of the startup log, and the
+// default data directory.
 func TestTheServerRespondsOnceItLogsReady(t *testing.T) {
 	s := startServer(t)
 	resp, err := http.Get("http://" + s.client + "/health")

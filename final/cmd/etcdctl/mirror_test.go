@@ -136,6 +136,7 @@ func TestDatascale(t *testing.T) {
 	// Run a harmless command first, so that c has parsed the global flags.
 	root.SetArgs([]string{"--endpoints", endpoint, "version"})
 	require.NoError(t, root.Execute())
+	// Write 200 pairs of 1,024 bytes with 5 clients, and compact and defragment afterward.
 	require.NoError(t, c.checkDatascale(datascale{200, 1024, 5}, "p/", true, true))
 	require.Empty(t, keysBelow(t, v3rpctest.Client(t, endpoint), "p/"))
 	_, err := v3rpctest.Client(t, endpoint).Put(context.Background(), "p/x", "")

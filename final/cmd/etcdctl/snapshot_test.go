@@ -192,8 +192,9 @@ func TestRestoredDirectoryServes(t *testing.T) {
 	require.NoError(t, err)
 }
 
-// TestSnapshotStatusSurvivesDamage truncates a snapshot at every sector and changes bytes on every page.
-// Reading its status may succeed or fail, but must never crash.
+// TestSnapshotStatusSurvivesDamage truncates a snapshot at every sector and changes bytes on every page. Reading
+// its status must never crash. A truncated database must be refused. A changed byte may go unnoticed, but must not
+// lead to an absurd size.
 func TestSnapshotStatusSurvivesDamage(t *testing.T) {
 	needDebian(t)
 	whole, err := os.ReadFile(savedSnapshot(t, buildOurs(t)))
@@ -203,7 +204,7 @@ func TestSnapshotStatusSurvivesDamage(t *testing.T) {
 	require.NoError(t, os.WriteFile(path, whole, 0o600))
 	want, err := readSnapshotStatus(path)
 	require.NoError(t, err)
-	for size := 0; size < len(whole)-32; size += 512 {
+	for size := 0; size < len(whole)-32; size += 512 { // The last 32 bytes are the hash, not the database.
 		require.NoError(t, os.WriteFile(path, whole[:size], 0o600))
 		_, err := readSnapshotStatus(path)
 		require.Error(t, err, "cut at %d", size)
@@ -260,7 +261,7 @@ func TestRestoreRefusesADamagedFile(t *testing.T) {
 		cmd.SilenceErrors, cmd.SilenceUsage = true, true
 		return cmd.Execute()
 	}
-	require.NoError(t, os.Truncate(file, 8192))
+	require.NoError(t, os.Truncate(file, 8192)) // Only bbolt's two meta pages remain.
 	require.ErrorIs(t, restore(), backend.ErrDamaged)
 	require.NoDirExists(t, filepath.Join(dir, "data"))
 }

@@ -43,7 +43,7 @@ func TestThePageFollowsADrillWithoutClosingTheHints(t *testing.T) {
 	publish("still broken", nil)
 	b.waitFor(`$("#sentence").textContent == "still broken"`)
 	assert.True(t, eval[bool](b, `$("#story details").open`), "the hint stays open")
-	assert.Empty(t, b.findings())
+	assert.Empty(t, b.findings()) // findings lists the accessibility problems of the page.
 
 	publish("repaired", &incident.Postmortem{Acknowledged: 300, Lost: 200, Stale: 7})
 	b.waitFor(`$("#findings .harm")?.textContent.includes("wrong about 7 of the keys")`)

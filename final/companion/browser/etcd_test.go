@@ -46,10 +46,10 @@ func TestAStopHasThreeVersions(t *testing.T) {
 	// The last step is far below the first, so its line has to be scrolled into view.
 	b.click("#stop2 li:last-child a")
 	b.waitFor(`(line => line.dataset.n === "295" && line.getBoundingClientRect().bottom < innerHeight)($("div.pointed"))`)
-	assert.Equal(t, "6calls Advance", b.text("div.pointed + .remark"))
+	assert.Equal(t, "6calls Advance", b.text("div.pointed + .remark")) // The step's number precedes its text.
 
 	b.waitFor(`$("#stop2 .recorded .ran")`)
-	assert.Empty(t, b.findings())
+	assert.Empty(t, b.findings()) // findings lists the accessibility problems of the page.
 	assert.Zero(t, b.overflow())
 
 	b.click("#stop2 [value=today]")
@@ -60,7 +60,7 @@ func TestAStopHasThreeVersions(t *testing.T) {
 	b.open(raftNodeWalk + "#stop5")
 	b.waitForCode("ch07-server/etcdserver/peers.go")
 
-	// The structs have no other version.
+	// The section on struct fields has only one version, so its remarks must be visible whatever the choice is.
 	b.click(`.stops [href="#fields"]`)
 	b.waitFor(`$$("#fields .remark").some(note => note.checkVisibility() && note.textContent.includes("MsgSnap"))`)
 }
@@ -77,13 +77,13 @@ func TestARecordingOnTheBooksEtcd(t *testing.T) {
 	b.waitFor(`$("[data-line=output]")`)
 	b.click("#record")
 
-	// Only the member that was asked has run the handler, but the function is in the list.
+	// The row has a link for each member that ran the function. Only the member that received the put did.
 	const row = `$$("tr").find(row => row.cells[0].textContent === "kvServer.Put")`
 	b.waitFor(row)
 	assert.Equal(t, 1, eval[int](b, row+`.querySelectorAll("a").length`))
 
 	eval[any](b, row+`.querySelector("a").click()`)
-	b.waitFor(`$("#L62.ran:not(.idle)")`)
+	b.waitFor(`$("#L62.ran:not(.idle)")`) // Line 62 validates the request.
 	assert.False(t, eval[bool](b, `!!$("#L63.ran")`), "the line that rejects a bad request")
 }
 

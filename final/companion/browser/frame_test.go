@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/assert"
 )
 
+// findings lists the accessibility problems of a page, and overflow is by how many pixels the page is too wide.
 func TestEveryKindOfPageIsAccessibleAndFitsAPhone(t *testing.T) {
 	b := newTab(t, pages)
 	for _, page := range []struct{ kind, address string }{
@@ -31,12 +32,14 @@ func TestEveryKindOfPageIsAccessibleAndFitsAPhone(t *testing.T) {
 			assert.Empty(t, b.findings(), "%s on a phone", page.kind)
 		}
 	}
+	// The last page does not exist, which must cause the only error in the browser's console.
 	errors := b.takeErrors()
 	if assert.Len(t, errors, 1) {
 		assert.Contains(t, errors[0], "404")
 	}
 }
 
+// The key "/" opens the search dialog, Escape closes it, the arrow keys select a result, and Enter opens it.
 func TestSearchByKeyboard(t *testing.T) {
 	b := newTab(t, pages)
 	b.open("/en/")
@@ -45,13 +48,14 @@ func TestSearchByKeyboard(t *testing.T) {
 	b.waitFor(`$("#finder [aria-live]").textContent.startsWith("Nothing was found")`)
 	b.press(kb.Escape)
 	b.waitFor(`!$("#finder").open`)
+	// The closed dialog's field may still have the focus. A "/" that goes to the field must reopen the dialog.
 	assert.True(t, eval[bool](b, `($("#finder input").dispatchEvent(new KeyboardEvent("keydown", {key: "/", bubbles: true})), $("#finder").open)`),
 		"a key counts even if the field still has the focus")
 	b.press(kb.Escape)
 
 	b.press("/maybeCommit") // replaces what was typed
 	assert.Contains(t, b.text("#finder li"), "maybeCommit")
-	assert.Empty(t, b.findings())
+	assert.Empty(t, b.findings()) // findings lists the accessibility problems of the page.
 	b.press(kb.ArrowDown + kb.ArrowDown)
 	second := eval[string](b, `$$("#finder a")[1].href`)
 	b.press(kb.Enter)
@@ -82,6 +86,7 @@ func TestSearchReportsThatTheServerIsDown(t *testing.T) {
 	assert.NotEmpty(t, b.takeErrors())
 }
 
+// The browser prefers the light theme, so the click selects the dark one. The next page must be dark too.
 func TestTheThemeIsKept(t *testing.T) {
 	b := newTab(t, pages)
 	b.open("/en/")

@@ -37,7 +37,9 @@ func (b *tab) openScene(scene string, l lang.Language) {
 	b.waitFor(`$("[data-drawing]")`)
 }
 
-// The test views each recording at the size of a phone and of a laptop, and checks up to 8 of its frames.
+// The test views recorded scenes at the size of a phone and of a laptop, and checks up to 8 frames of each. No
+// label may stick out of the picture, overlap another, or show a value such as NaN. Unless the full suite is
+// requested, sample picks one scene in six.
 func TestEveryDrawingFits(t *testing.T) {
 	testenv.Long(t)
 	b := newTab(t, pages)
@@ -99,6 +101,8 @@ func TestTheHandleDragsACompaction(t *testing.T) {
 	b.waitFor(`$('[data-record="2.0"] .broken') && $("#code .cut")`)
 }
 
+// The picture shows the channels between two members. If the reader cuts "stream msgapp", an append falls back to
+// "stream message". Once the channel is restored, a message must arrive on it again.
 func TestAChannelIsCutAndRestored(t *testing.T) {
 	b := newTab(t, pages)
 	b.open("/en/ch04-rafthttp/book/en/4.2.2-channels.md")
@@ -109,10 +113,12 @@ func TestAChannelIsCutAndRestored(t *testing.T) {
 	b.waitFor(`$('[data-channel="stream msgapp"] [data-fate=arrived]')`)
 }
 
+// The key p hides the text and enlarges the picture, and PageDown then moves to the next scene that the text
+// refers to. The mode is part of the address, so it survives a reload. Escape ends it.
 func TestPresentationModeShowsOnlyThePicture(t *testing.T) {
 	b := newTab(t, pages)
 	b.open("/en/ch06-storage/book/en/6.2.1c.md")
-	b.waitSentence("")
+	b.waitSentence("") // Wait for the picture, with any caption.
 	b.press("p" + kb.PageDown + kb.PageDown)
 	b.waitSentence("Both puts of the transaction")
 	b.waitFor(`location.search.endsWith("step=0&present")`)

@@ -56,6 +56,8 @@ func TestWinningTheFirstAndTheLastLevel(t *testing.T) {
 	assert.Contains(t, b.text(".sheet h1"), "2A")
 }
 
+// The test plays the solutions of the two hardest levels, up to the last move, which would end the game. After each
+// move, the clicked button must still have the focus, no button may have moved, and no labels may overlap.
 func TestTheButtonsKeepTheirPlacesAndTheFocus(t *testing.T) {
 	testenv.Long(t)
 	const places = `$$(".moves button").map(button => JSON.stringify(button.getBoundingClientRect()))`
@@ -74,6 +76,8 @@ func TestTheButtonsKeepTheirPlacesAndTheFocus(t *testing.T) {
 	}
 }
 
+// S1 has received a write, and the player lets S1 and S2 talk. Immediately after the click, the sentence next to
+// the picture may only name that move. It reports the outcome later, when the animation gets there.
 func TestACaptionWaitsForItsEvent(t *testing.T) {
 	testenv.Long(t)
 	b := newGameTab(t)
@@ -107,6 +111,9 @@ func TestWinningOnAPhone(t *testing.T) {
 	b.waitSentence(game.Levels[1].Opening.EN)
 }
 
+// The player wins by making the cluster lose a write that it has acknowledged, so the game warns when that has
+// become impossible. In the URLs, write1 sends a write to S1, talk12 lets S1 and S2 exchange messages, and timer2
+// starts an election at S2.
 func TestDeadEndsArePointedOut(t *testing.T) {
 	testenv.Long(t)
 	b := newGameTab(t)

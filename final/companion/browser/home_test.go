@@ -115,13 +115,14 @@ func TestTheFrontDoorOfARunningCluster(t *testing.T) {
 	})
 
 	t.Run("there is no leader", func(t *testing.T) {
-		fmt.Fprint(terminal, "k1\nk2\n")
+		fmt.Fprint(terminal, "k1\nk2\n") // These commands kill m1 and m2.
 		b := openFrontDoor(t, cluster)
 		b.waitFor(`$$(".stage .down").length === 2`)
 		b.waitSentence("has no leader")
 		b.click("#tour form button")
 		b.waitFor(`$("[role=alert]")`)
 
+		// The button brings back only m1, which is enough for a majority.
 		b.pressUntil("#revive", ".stage .leader")
 		b.pressUntil("#tour form button", "[data-thing=response]")
 		assert.Equal(t, "Bring m2 back", b.text("#revive"), "killing the leader now would leave no majority")
@@ -150,6 +151,8 @@ func TestTheFrontDoorWithRealEtcd(t *testing.T) {
 	}
 }
 
+// Without a cluster, the home page replays a recording of "put greeting hello". One step back from the end of that
+// put, the value is stored, but the client has no response yet.
 func TestTheFrontDoorPlaysARecording(t *testing.T) {
 	b := newTab(t, pages)
 	b.resize(390, 844)
@@ -168,7 +171,8 @@ const watchTheMap = `(window.shown = new Set(), new MutationObserver(() => {
 	shown.add([$(".sentence").textContent, station, wires.join(" ")].join(" | "));
 }).observe($("#tour"), {childList: true, characterData: true, subtree: true}))`
 
-// In the recording, m2 is killed and m3 takes over, so only m1 can reply to the heartbeat.
+// In the recording, m2 is killed and m3 takes over, so only m1 can reply to the heartbeat. Each expected line has a
+// sentence of the page, the highlighted part of the map, and the wires that are in use.
 func TestTheFrontDoorChecksWithAMajorityBeforeItReads(t *testing.T) {
 	b := newTab(t, pages)
 	b.open("/en/")
@@ -187,6 +191,8 @@ func TestTheFrontDoorChecksWithAMajorityBeforeItReads(t *testing.T) {
 	}, eval[[]string](b, `[...shown]`))
 }
 
+// The map has eight stations, each of which links to a lesson. No label may overlap another or stick out of the
+// picture, and the page may not be wider than the window.
 func TestTheMapFitsEveryScreen(t *testing.T) {
 	b := newTab(t, pages)
 	for _, l := range lang.All {

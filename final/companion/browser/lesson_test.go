@@ -34,8 +34,9 @@ const showsCue = `(cue => cue?.ariaCurrent && $(".count b")?.textContent === cue
 // showsStart is a condition that holds if the picture is at the beginning of a scene, and no cue is playing.
 const showsStart = `$(".count b")?.textContent === "0" && !$(".cue[aria-current]")`
 
-// The test stops twice for each cue: when its paragraph is still in the lower part of the window, and when the
-// reader has reached it.
+// A cue is a sentence that moves the picture to a certain moment. It must play when its paragraph reaches the
+// reading line, a third of the way down the window. The test scrolls each paragraph to just below that line (0.35),
+// and then to just above it (0.32).
 func TestNoCueOfALessonPlaysBeforeItsParagraph(t *testing.T) {
 	b := newTab(t, pages)
 	for _, w := range walksWithPictures(t) {
@@ -54,6 +55,8 @@ func TestNoCueOfALessonPlaysBeforeItsParagraph(t *testing.T) {
 				}
 
 				b.scrollParagraph(n, 0.32)
+
+				// Near the top of the page, the reading line is higher, so the cue may not be playing yet.
 				b.waitFor(showsCue+` || $("article").scrollTop < 300`, n)
 			}
 		})
@@ -72,6 +75,7 @@ func visibleParts(b *tab, cue walk.Cue) int {
 		.flatMap(part => $$("#pane ." + part.slice(1))).filter(e => e.getClientRects().length).length`, cue.Parts))
 }
 
+// The first tab receives empty scripts, so it shows the page as it is before the picture has been drawn.
 func TestTheTextStaysInPlaceWhenThePictureArrives(t *testing.T) {
 	withoutScripts := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasSuffix(r.URL.Path, ".js") {
@@ -88,7 +92,7 @@ func TestTheTextStaysInPlaceWhenThePictureArrives(t *testing.T) {
 			b.resize(width, 844)
 			b.open(raftLesson)
 		}
-		after.waitSentence("")
+		after.waitSentence("") // This waits for the picture, whatever its sentence says.
 		assert.Equal(t, eval[[]float64](before, textBox), eval[[]float64](after, textBox), "at a width of %d", width)
 	}
 }

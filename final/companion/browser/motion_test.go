@@ -62,7 +62,9 @@ const watchMotion = `(window.underWay = {}, new MutationObserver(() => {
 	for (const animation of animations) animation.finish();
 }).observe(document.body, {childList: true, subtree: true}))`
 
-// The test plays the cues of every page, and expects something to move on each page and in each drawing.
+// The test plays the cues of every page, and expects something to move on each page and in each drawing. The script
+// watchMotion records what moves in the global object underWay, by the name of the drawing, or under "own" if the
+// drawing has no name.
 func TestEveryDrawingMoves(t *testing.T) {
 	testenv.Long(t)
 	b := newTab(t, pages)

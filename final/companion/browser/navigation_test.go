@@ -28,7 +28,7 @@ func TestTheContentsMarkTheCurrentAndTheFinishedPages(t *testing.T) {
 		b.waitAt("think")
 		b.press("c")
 		assert.Contains(t, b.text("#drawer [aria-current]"), "7.3.2 Registering handlers")
-		assert.Equal(t, 9, eval[int](b, `$$("#drawer summary").length`))
+		assert.Equal(t, 9, eval[int](b, `$$("#drawer summary").length`)) // There is one for each chapter.
 
 		b.click(`#drawer [data-page="7c-apply"]`)
 		b.waitFor(`$("[data-remember]")`)
@@ -171,6 +171,8 @@ func TestTheTopBarTakesOneRow(t *testing.T) {
 	}
 }
 
+// At the top of the walk there is no code to show, so the picture reaches the bottom of the window. The code pane
+// appears at the first stop.
 func TestAnEmptyCodePaneTakesNoRoom(t *testing.T) {
 	b := newTab(t, pages)
 	b.open("/en/ch06-storage/book/en/6.2.3.md")

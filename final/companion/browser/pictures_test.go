@@ -27,7 +27,8 @@ var pictures = flag.Bool("pictures", false, "write the figures and the screensho
 //go:embed testdata/still.js
 var still string
 
-// TestPicturesOfTheWalks draws the figures of the lessons and the walks. It has a subtest for each chapter.
+// TestPicturesOfTheWalks draws the figures of the lessons and the walks, and compares them with the saved files.
+// Unless the full test suite was requested, it checks only a sample of the walks in each language.
 func TestPicturesOfTheWalks(t *testing.T) {
 	testenv.Long(t)
 	chapters := map[string][]walk.Walk{}
@@ -126,7 +127,8 @@ func TestPicturesOfTheFrontDoor(t *testing.T) {
 
 var rerecord = flag.Bool("record", false, "record the cluster that the front door plays if none is running")
 
-// TestRecordTheFrontDoor does nothing without -record, because the times differ in each run.
+// TestRecordTheFrontDoor makes the recording that the home page plays when it has no cluster: a put, the crash of
+// the leader, and a get. It does nothing without -record, because the measured times differ in each run.
 func TestRecordTheFrontDoor(t *testing.T) {
 	if !*rerecord {
 		return

@@ -35,7 +35,7 @@ func TestThePlaygroundKeepsRunningDuringActions(t *testing.T) {
 
 	leader := b.text(".stage .leader text")
 	b.click("#write")
-	b.waitFor(`$$("[data-state]").length === 5`)
+	b.waitFor(`$$("[data-state]").length === 5`) // All five nodes have applied the write.
 	b.click("#crash")
 	b.waitFor(`$(".stage .down") && $(".stage .leader")`)
 	assert.Equal(t, before, eval[string](b, layout))
@@ -44,14 +44,15 @@ func TestThePlaygroundKeepsRunningDuringActions(t *testing.T) {
 	b.click("#restart")
 	b.waitFor(`!$(".stage .down")`)
 	b.click("[data-node=" + leader + "] text")
-	b.waitFor(`$(".acts dl")?.textContent.includes("Datax=1")`)
+	b.waitFor(`$(".acts dl")?.textContent.includes("Datax=1")`) // This is the label "Data" and the value "x=1".
 }
 
 func TestAMovingMessageCanBeDelayedAndDropped(t *testing.T) {
 	b := newTab(t, pages)
 	b.openRunning("")
 
-	// Freeze the vote requests in the middle of their animation, so that the click has to hit a moving message.
+	// Freeze the four vote requests in the middle of their animation, at 720 ms, so that the click has to hit a
+	// moving message.
 	b.waitFor(`$$("[data-message] > g").filter(e => e.getAnimations().length).length >= 4 &&
 		document.getAnimations().map(a => { a.playbackRate = 0; a.currentTime = 720; })`)
 	b.click("[data-message] .reach")
@@ -60,6 +61,8 @@ func TestAMovingMessageCanBeDelayedAndDropped(t *testing.T) {
 
 	eval[any](b, `$("[aria-label$=delayed]").dispatchEvent(new Event("click"))`)
 	b.click("[data-act^=drop]")
+
+	// The button offers to pause, which shows that the simulation is still playing.
 	b.waitFor(`location.search.includes("drop") && !$("[aria-label$=delayed]") && $("#play").ariaLabel === "Pause"`)
 }
 
@@ -67,6 +70,8 @@ func TestPartitioningByDraggingAndByKeyboard(t *testing.T) {
 	b := newTab(t, pages)
 	b.open("/en/playground?step=40")
 	b.waitStep(40)
+
+	// Drag a horizontal line just above S3. It separates S1, S2 and S5 from the two nodes at the bottom.
 	eval[any](b, `["pointerdown", "pointermove", "pointerup"].forEach((type, i) => {
 		const clientY = $("[data-node=S3]").getBoundingClientRect().y - 20;
 		$(".stage").dispatchEvent(new PointerEvent(type,
@@ -74,6 +79,7 @@ func TestPartitioningByDraggingAndByKeyboard(t *testing.T) {
 	})`)
 	b.waitFor(`$(".stage .wall") && location.search.includes("partition+1+2+5&")`)
 
+	// The same button first heals the partition, and then makes a new one.
 	eval[any](b, `$("#wall").focus()`)
 	b.press(kb.Enter)
 	b.waitFor(`!$(".stage .wall")`)
@@ -85,6 +91,8 @@ func TestPartitioningByDraggingAndByKeyboard(t *testing.T) {
 // message, and the reader must still be able to return to the start.
 func TestALongRunContinuesToItsLimit(t *testing.T) {
 	b := newTab(t, pages)
+
+	// Only the 240 steps before "until" are loaded, and "step" counts from the first of those.
 	b.open("/en/playground?until=5990&step=239")
 	b.click("#play")
 	assert.Contains(t, b.text("#pane [role=alert]"), "maximum length")

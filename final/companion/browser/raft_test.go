@@ -53,6 +53,8 @@ func (b *tab) stepBy(button string, times int) (pictures []string) {
 	return pictures
 }
 
+// The test steps through each scene. The last step must show the recorded sentence and the verdict on the
+// invariants. On the way back, every step must look exactly as it did on the way forward.
 func TestEachScenePlaysToItsEndAndBack(t *testing.T) {
 	testenv.Long(t)
 	b := newTab(t, pages)
@@ -68,6 +70,8 @@ func TestEachScenePlaysToItsEndAndBack(t *testing.T) {
 		assert.Equal(t, run.Texts[run.Steps[last].Sentence].EN, b.text(".sentence"), scene.Name)
 		assert.Equal(t, cmp.Or(run.Texts[run.Steps[last].Broken].EN, "invariants hold"), b.text(".holds"), scene.Name)
 		assert.Empty(t, b.overlaps(".picture text"), scene.Name)
+
+		// stepBy captures the picture before each click, so it needs one more click to capture step 0.
 		backwards := b.stepBy("#previous", last+1)
 		for step, picture := range forwards {
 			require.Equal(t, picture, backwards[last-step], "%s, step %d", scene.Name, step)
@@ -126,6 +130,8 @@ func TestKeysAndTheStripMoveThroughTime(t *testing.T) {
 	b.waitStep(last - 1)
 	b.press(kb.Home + kb.ArrowRight)
 	b.waitStep(1)
+
+	// The strip is the timeline. The click hits its center, which is within a few steps of the middle of the scene.
 	b.click(".strip")
 	b.waitFor(`Math.abs($(".count b").textContent - %d) < 9`, last/2)
 }
@@ -138,7 +144,8 @@ func TestAMessageTravelsBeforeItsReceiverChanges(t *testing.T) {
 	const request = `$("%s .reach").getBoundingClientRect().y`
 	sent := eval[float64](b, fmt.Sprintf(request, ".stage"))
 
-	// Stop the clock while the request for a vote is on its way down to S2.
+	// Stop the clock while the request for a vote is on its way down to S2. During an animation, the layer
+	// "earlier" shows the previous step. It must still be opaque, and show S2 in term 0 ("S2 t0").
 	const earlier = ".motion > :nth-child(2)"
 	eval[any](b, `$("#next").click() ?? document.getAnimations().forEach(a => { a.pause(); a.currentTime = 200; })`)
 	halfway := eval[float64](b, fmt.Sprintf(request, earlier))
@@ -229,6 +236,9 @@ func TestACueChoosesAViewOfRaft(t *testing.T) {
 	b.waitFor(`$(".stage").textContent.includes("Without PreVote")`)
 }
 
+// The playground runs either the Raft of the paper or the one that the server uses. With both, some step must show
+// a tally such as "It takes 3 of 5 pre-votes", "for S1", "S1 ✓", "S2 ✓". The page's text has no spaces between
+// these.
 func TestPreVotesAreCountedWithBothEngines(t *testing.T) {
 	b := newTab(t, pages)
 	for _, engine := range []string{"paper", "raft"} {
@@ -250,6 +260,8 @@ func TestACutThatNoWallCanShowIsDrawnOnItsLinks(t *testing.T) {
 	}
 }
 
+// A phone has room for either the nodes or their logs. A sentence about a vote shows the three nodes and the tally.
+// A sentence about an entry shows the three logs, and the state of the leader, which alone has applied x=5.
 func TestAPhoneKeepsThePartOfRaftThatTheSentenceIsAbout(t *testing.T) {
 	b := newTab(t, pages)
 	b.resize(390, 844)
@@ -264,8 +276,8 @@ func TestAPhoneKeepsThePartOfRaftThatTheSentenceIsAbout(t *testing.T) {
 	assert.Equal(t, []string{"x=5"}, b.onStage("[data-state]"))
 }
 
-// Moving through the text, with the key j or by scrolling, moves the picture and the highlighted code along. The
-// numbers are steps of the scenes that walk 2.2 shows.
+// Moving through the text, with the key j or by scrolling, moves the picture and the highlighted code along. Each j
+// moves one section ahead: first to "Try it", and then through the numbered stops.
 func TestReadingMovesPictureAndCode(t *testing.T) {
 	b := newTab(t, pages)
 	b.open(replication)
@@ -273,7 +285,7 @@ func TestReadingMovesPictureAndCode(t *testing.T) {
 	b.press("jjjjj")
 	b.waitAt("stop4")
 
-	// Scroll the paragraph of the first cue to just above the reading line.
+	// A cue plays when its paragraph reaches a third of the way down the window. Scroll the first one there.
 	eval[any](b, `$("article").scrollBy(0,
 		$("#stop4 .cue").previousElementSibling.getBoundingClientRect().top - innerHeight / 3)`)
 	b.waitSentence("S2 has confirmed entry 2")
@@ -283,6 +295,7 @@ func TestReadingMovesPictureAndCode(t *testing.T) {
 	assert.Equal(t, 1, eval[int](b, `$$(".stage .marked").length`), "one band for the three copies")
 	assert.Contains(t, b.text(".stage .note"), "three copies")
 
+	// The cue shows step 92 of its scene. Go back one step.
 	b.press(kb.ArrowLeft)
 	b.waitStep(91)
 	before := eval[string](b, seen)
@@ -317,6 +330,8 @@ func TestEveryCueHasItsPicture(t *testing.T) {
 	}
 }
 
+// The test crashes the leader with the mouse, and restarts it with the keyboard. The restart must survive a reload,
+// because it is in the URL, and Undo must take it back. A step of 9999 opens the run at its last step.
 func TestFaultsByMouseAndByKeyboard(t *testing.T) {
 	b := newTab(t, pages)
 	for _, engine := range []string{"paper", "raft"} {
@@ -328,7 +343,7 @@ func TestFaultsByMouseAndByKeyboard(t *testing.T) {
 		b.press(kb.End)
 		assert.NotEqual(t, leader, b.text(".stage .leader text"), engine)
 
-		b.press(leader[1:] + kb.Enter)
+		b.press(leader[1:] + kb.Enter) // For S2, for example, the keys 2 and Enter open its menu.
 		b.waitFor(`$(".acts [data-act^=restart]:focus")`)
 		b.press(kb.Enter)
 		b.waitSentence(leader + " restarts")
@@ -368,7 +383,7 @@ func TestTheRaftPagesAreAccessible(t *testing.T) {
 		b.waitFor(`$(".stage").clientWidth < 390`)
 		assert.Zero(t, b.overflow(), address)
 	}
-	b.press("1" + kb.Enter)
+	b.press("1" + kb.Enter) // This opens the menu of node S1.
 	b.waitFor(`$(".acts")`)
 	assert.Empty(t, b.findings(), "the menu")
 }

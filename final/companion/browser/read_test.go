@@ -80,6 +80,8 @@ func TestTheURLRestoresTheStop(t *testing.T) {
 		b.open(b.address())
 		b.waitAt("stop3")
 	}
+
+	// A URL with a stop that does not exist opens the introduction.
 	b.open(aWalk + "#stop99")
 	b.waitFor(`$("section.here").id === "intro"`)
 }

@@ -45,7 +45,11 @@ func TestBuildsWithAndWithoutABugShareAPage(t *testing.T) {
 	b.waitFor(`window.loadedAgain`)
 
 	assert.True(t, eval[bool](b, `loadedAgain === broken`), "a build is loaded once")
+
+	// The last progress report has the fraction 1, which means that the download is complete.
 	assert.Equal(t, "downloading 1", eval[string](b, `reports.at(-1)`))
+
+	// The error for an invalid query reaches JavaScript as an exception.
 	assert.Contains(t, eval[string](b, `Promise.resolve("nodes=0").then(broken).catch(String)`), "1 to 9 nodes")
 
 	agree := func(query string) bool {

@@ -76,7 +76,7 @@ func TestTheRuleStopsTheSolution(t *testing.T) {
 		assert.Nil(t, r.Lost)
 		assert.Zero(t, r.Steps[len(r.Steps)-1].Broken)
 		require.NotNil(t, r.Read)
-		assert.NotEmpty(t, r.Read.Seen)
+		assert.NotEmpty(t, r.Read.Seen) // The read that ends the game returns a value.
 		for verb := range strings.FieldsSeq(level.Verbs) {
 			assert.Contains(t, Words, "move "+verb)
 		}
@@ -98,7 +98,8 @@ func TestRandomGamesCannotBeatTheRule(t *testing.T) {
 	})
 }
 
-// This test runs itself again for each level, in a build that has the level's bug.
+// Without the rule that a level removes, the level's solution must win by losing a write. The test runs itself
+// again for each level, with -planted, in a build that has the level's bug.
 func TestWithoutTheRule(t *testing.T) {
 	testenv.Long(t)
 	eachLevel(t, func(t *testing.T, level Level) {
@@ -115,6 +116,8 @@ func TestWithoutTheRule(t *testing.T) {
 		allButLast := level.Solution[:strings.LastIndex(level.Solution, "-")]
 		assert.Nil(t, play(t, level, allButLast).Lost, "the solution must need its last move")
 
+		// IsSafe marks a dead end: the write can no longer be lost. In a level with SafeTerms, the game gets there
+		// when S1 has taken the write (write1) and copied it to S2 (talk12).
 		assert.False(t, play(t, level, level.Solution).IsSafe, "no move of the solution may be called a dead end")
 		if level.SafeTerms > 0 {
 			assert.False(t, play(t, level, "write1").IsSafe, "only the leader has the write")

@@ -119,6 +119,8 @@ func TestATranslationIsSavedOnlyInItsLanguage(t *testing.T) {
 	assert.Equal(t, []string{"zh-CN/README.zh-CN.md.html"}, names)
 }
 
+// The README of the test project has the heading "Title", and its first paragraph says "A put is fast and safe."
+// Link previews and search engines need absolute URLs, while the links to the site's own files stay relative.
 func TestAPageDescribesItselfToOtherSites(t *testing.T) {
 	s := newSite(t)
 	s.publicURL = "https://example.com/etcd/"

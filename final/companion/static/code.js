@@ -17,9 +17,14 @@ const ruleTemplates = new Map(
  * @property {string} [when] A note saying that the rule fires at another step.
  */
 
-// chooseListing returns the Listing to show. In order of preference, that is the stop that the
-// reader has just reached, the planted bug, the code that the cue names, the rule that fired last,
-// or the stop that is being read.
+// chooseListing returns the Listing to show. A stop is a section of a walk through the code, and a
+// cue is a sentence that moves the picture when the reader reaches it. The first of these that
+// exists is chosen:
+//   - the code of the stop that the reader has just reached
+//   - the planted bug
+//   - the code that the cue names
+//   - the rule that fired last, or else the first one that will fire
+//   - the code of the stop that is being read
 function chooseListing({ run, step, section, cue: reached, heading, chosen, planted, say }) {
   // While the picture moves toward a cue, the code of that cue is already shown.
   const cue = heading ?? reached;
@@ -69,7 +74,8 @@ export function showCode(props) {
   shown = listing;
   const { source, lines, rule, when } = listing;
 
-  // In the single-column layout, the code is shown within the walk, so highlight it there too.
+  // The single-column layout shows the code within the page's text, so highlight the lines there
+  // too.
   for (const stop of $$(`.walk ${ours}`)) highlight(stop, stop === source ? lines : null);
 
   code.classList.toggle("other-step", Boolean(when));

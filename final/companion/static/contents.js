@@ -5,7 +5,7 @@ import { $, $$, element, recall } from "./page.js";
 
 const drawer = $("#drawer");
 
-// fill is called each time the drawer opens.
+// fill loads the table of contents into the drawer. It is called each time the drawer opens.
 export async function fill() {
   $(".contents", drawer).replaceChildren();
   const contents = await fetchContents();

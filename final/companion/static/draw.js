@@ -55,7 +55,8 @@ export function pressable(label, action) {
   return { role: "button", tabindex: 0, "aria-label": label, onclick: action, onkeydown };
 }
 
-// Chinese characters are about twice as wide as Latin letters.
+// chinese matches any character from U+2E80 on, where the Chinese blocks of Unicode begin. These
+// characters are about twice as wide as Latin letters.
 const chinese = /[^\0-\u2e7f]/;
 
 // widthOf estimates the width of a text, given the widths of a Latin letter and of a Chinese
@@ -276,8 +277,8 @@ export function Handle({ x, y, bottom, label, stops, width, step, go }) {
   `;
 }
 
-// Steps draws a slider with a tick for each frame. The handle's label is the field "step" of the
-// current frame's state, whereas the prop "step" is the position of that frame.
+// Steps draws a slider with a tick for each frame. The handle is at frame number step, and its
+// label is the text in states[step].step.
 export function Steps({ states, step, left, width, say, go }) {
   const y = 15;
   const margin = 56;

@@ -7,8 +7,9 @@ import { $, $$, addCopyButton } from "./page.js";
 const interval = 1000; // in milliseconds
 const parts = $$(".changing");
 
-// rendered holds the HTML that the server last sent for each part. The page differs from that HTML
-// once it has buttons for copying, or the reader has opened a hint.
+// rendered maps each changing part of the page to the HTML that the server last sent for it. The
+// part's innerHTML is no substitute, because it changes when copy buttons are added or a hint is
+// opened.
 const rendered = new Map();
 
 async function fetchPage() {

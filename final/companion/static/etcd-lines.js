@@ -24,10 +24,10 @@ function mark(lines, recording, idle) {
   }
 }
 
-// mostTelling chooses the recording that a stop shows at first. It prefers a recording that the
-// reader has made. Otherwise it takes the first one that runs at least 70% of the lines that have a
-// note, preferably one that also runs a line that an idle cluster does not. It returns undefined if
-// no recording qualifies.
+// mostTelling chooses the recording to show first for some lines of code, or returns undefined. If
+// the reader has made recordings, it takes the one that runs the most lines with a note. Otherwise
+// a recording must run at least 70% of those lines. It takes the first such recording that does
+// more here than an idle cluster, or else simply the first.
 function mostTelling(recordings, lines, idle) {
   const noted = lines.filter(line => line.nextElementSibling?.matches(".remark"));
   const countNoted = recording => noted.filter(line => hasRun(recording, line)).length;
@@ -71,7 +71,7 @@ function setUpControl(control, recordings) {
   control.hidden = false;
 }
 
-// setUpRecordings makes every control for recordings on the page work.
+// setUpRecordings loads the recordings of which lines ran, and fills each menu that offers them.
 export async function setUpRecordings() {
   const controls = $$(".recordings");
   if (controls.length === 0) return;

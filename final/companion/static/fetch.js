@@ -3,7 +3,8 @@
 
 import { isSite } from "./server.js";
 
-// request fetches an address with the given query parameters, and returns the Response.
+// request fetches an address with the given query parameters, and returns the Response. A static
+// site has no server to ask, so site.js produces the Response there.
 export async function request(address, parameters, options) {
   const query = new URLSearchParams(parameters);
   if (!isSite) return fetch(`${address}?${query}`, options);

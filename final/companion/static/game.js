@@ -52,7 +52,8 @@ async function load(bug, isWanted) {
   }
 }
 
-// runOf plays moves in the current level. It throws an error if they cannot be played.
+// runOf plays moves in the current level and returns the run. It throws an error if they cannot be
+// played. The option "restored" says that the simulator has the rule that the level removed.
 function runOf(simulator, moves, options) {
   const query = new URLSearchParams({ level: state.level.ID, moves: moves.join("-"), ...options });
   const run = prepare(simulator(query.toString()), say);
@@ -63,6 +64,7 @@ function runOf(simulator, moves, options) {
       request.stale = run.lost && request.id === run.read.id && request.outcome === "answered";
     }
   }
+  // A level's bug may change how many votes count as a majority.
   const majority = (!options?.restored && state.level.Majority) || undefined;
   return { ...run, majority, hasClient: true };
 }
@@ -151,7 +153,8 @@ async function open(level, link = new URLSearchParams()) {
   play([]);
   followLink(link);
 
-  // If a build fails to load now, the player is told when it is needed.
+  // Preload the correct code ("") and the next level's build. Errors are ignored here, because a
+  // failed build is loaded again when the player needs it.
   const next = levels[levels.indexOf(level) + 1];
   for (const bug of ["", next?.Bug ?? ""]) await loadSimulator(bug, () => {}).catch(() => {});
 }
@@ -174,7 +177,8 @@ function attempt(moves) {
   }
 }
 
-// play makes the given moves the player's game. If they add a move to it, that move is animated.
+// play replaces the moves of the player's game. If the new list is longer than the old one, its
+// last move is animated.
 async function play(moves) {
   const run = attempt(moves);
   if (!run) return;
@@ -262,6 +266,7 @@ async function finish() {
 
   const isAnswer = request => request.id === read?.id && request.outcome === "answered";
   const answer = steps.findIndex(step => step.requests?.some(isAnswer));
+  // Every level starts with x=1, so reading "1" means that no write of the player took effect.
   const sentence = answer < 0 ? "" : say(read.seen === "1" ? "unpromised" : "repaired", read.seen);
   move($(".stage"), () =>
     update({ phase: "finished", step: Math.max(answer, state.step), sentence }),

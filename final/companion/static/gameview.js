@@ -89,14 +89,15 @@ function Brief({ level, isRestored, bestOf, on }) {
 const writesLeft = (level, moves) =>
   level.Writes - moves.filter(move => verbOf(move) === "write").length;
 
-// adviceOn returns the key, for say, of the advice above the buttons for the moves. The advice
-// warns the player of obvious dead ends, for example that every node has already saved the last
+// adviceOn chooses the advice to show above the buttons for the moves, and returns the key of its
+// text. The advice warns of obvious dead ends, for example that every node has saved the last
 // write.
 function adviceOn({ run, level, moves, isMoving }) {
   if (isMoving) return "help";
   if (!run.legal) return "noMoves";
 
   if (writesLeft(level, moves) === 0) {
+    // x starts at 1, and each write sets it to the next number.
     const lastWrite = `x=${1 + level.Writes}`;
     const copyAt = node => run.logs[node.log].find(entry => entry.text === lastWrite);
     const copies = run.steps.at(-1).nodes.map(copyAt);
@@ -119,6 +120,7 @@ function stalledAfter(moves) {
 const signs = { talk: "↔", vote: "↔", split: "+", deliver: "→", drop: "→", beat: "→", tear: "→" };
 
 // movesWith returns all the moves that a verb can make in a cluster, whether they are legal or not.
+// A split ("+") halves four nodes, so naming the partner of S1 is enough.
 function movesWith(verb, size) {
   if (verb === "all" || verb === "heal") return [verb];
 

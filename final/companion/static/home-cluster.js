@@ -67,8 +67,8 @@ export const runningCluster = {
   act: (name, action) => ask(`${name}/${action}`, {}, { method: "POST" }),
 };
 
-// recordedCluster returns a cluster that repeats what a running one once did. To make a new
-// recording, run go test -run Record -record in the folder browser.
+// recordedCluster returns a stand-in for the cluster, which replays responses recorded from a real
+// one. To make a new recording, run go test -run Record -record in the folder browser.
 export async function recordedCluster() {
   const response = await fetch(new URL("home-recording.json", import.meta.url));
   const { before, write, after, output } = await response.json();

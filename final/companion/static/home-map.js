@@ -65,7 +65,8 @@ function seatsOf({ status, write }) {
   return { inside, others: others.map(member => (member === inside ? first : member)) };
 }
 
-// markedStation returns the station that the sentence is about.
+// markedStation returns the station to highlight. After the leader is killed, that is the majority
+// during the election, and then the disk, because the new leader has its own copy of the write.
 function markedStation({ station, status, killed, read }) {
   if (read) return read.station;
   if (killed) return status.leader ? "disk" : "majority";

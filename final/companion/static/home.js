@@ -110,7 +110,7 @@ async function perform(action) {
   catchUp();
 }
 
-// send runs the command in the terminal.
+// send runs the command that the reader has typed. Only put and get are allowed.
 async function send() {
   const line = ($("#tour input")?.value ?? suggestedLine).trim().replace(/^etcdctl +/, "");
   if (line.startsWith("put ")) return put(line);

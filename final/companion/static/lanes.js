@@ -94,7 +94,8 @@ function Lane({ lane, x, y }) {
   `;
 }
 
-// LaneLabel draws a label above the lanes, shortened so that it stops before end.
+// LaneLabel draws a label above the lanes, shortened so that it stops before the x coordinate end.
+// If label.pin is set, a line across all lanes marks that time.
 function LaneLabel({ label, x, end, bottom }) {
   const left = x(label.at);
   const text = fit(label.text, end - left - 10);

@@ -106,8 +106,8 @@ function useHeartbeat(isMoving) {
   return progress;
 }
 
-// MemberRing draws the members with their election timers, as they have reported them. Heartbeats
-// are not reported one by one. They are drawn from every member that says that it is the leader.
+// MemberRing draws each member with the election timer that it last reported. Members do not report
+// their heartbeats, so the ring draws some from every member that claims to be the leader.
 function MemberRing({ members, chosen, isMoving, ...ring }) {
   const heartbeat = { at: useHeartbeat(isMoving), look: "heartbeat", label: say("heartbeats") };
   const messages = [];
@@ -133,8 +133,8 @@ function MemberRing({ members, chosen, isMoving, ...ring }) {
   return html`<${Ring} ...${{ nodes, messages, cuts }} ...${ring} />`;
 }
 
-// lastBootstrapIndex returns the last index before any log has an entry from a client. The cluster
-// has written the entries up to that index by itself.
+// lastBootstrapIndex returns the index just before the first entry from a client in any log, or the
+// highest index if there is no such entry. The cluster wrote the entries up to there by itself.
 function lastBootstrapIndex(view) {
   const entries = view.members.flatMap(member => member.inside?.entries ?? []);
   const fromClients = entries.filter(entry => !ownEntries.has(entry.text));

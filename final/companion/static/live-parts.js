@@ -26,7 +26,8 @@ export function Walk({ id }) {
   return walk && html`<a href=${walk.href} title=${walk.title}>${say("explains", walk.id)}</a>`;
 }
 
-// final/cmd/cluster/history.go has two roles that draw.js does not know.
+// borrowedShapes maps two roles from final/cmd/cluster/history.go, which have no shape in draw.js,
+// to the roles whose shapes they use.
 const borrowedShapes = { leaderless: "candidate", silent: "down" };
 
 // roleShape maps a member's role to one that draw.js can draw.

@@ -40,7 +40,8 @@ const formatMillis = ms => `${ms.toFixed(2)} ms`;
 // fitsDuration reports whether the bar between two points is long enough to hold its duration.
 const fitsDuration = (from, to) => to.x - from.x > 76;
 
-// RequestPath draws a Timeline, in which hop is the position of the chosen hop.
+// RequestPath draws the path of a request through the cluster. Its caption explains
+// timeline.hops[hop].
 export function RequestPath({ timeline, hop, sending, onHop, onStep }) {
   const title = timeline?.index ? say("pathOfEntry", timeline.index) : say("path");
   const untraced =
@@ -144,7 +145,8 @@ function Axis({ grid }) {
   });
 }
 
-// RowName names a row's layer and links to its walk. A member is named only in its first row.
+// RowName labels a row with the member and the layer that it stands for, and links to the walk that
+// explains the layer. A member is named only in its first row.
 function RowName({ row, timeline, grid }) {
   const { member, layer } = timeline.rows[row];
   const beginsMember = member !== timeline.rows[row - 1]?.member;
@@ -200,7 +202,8 @@ function durationNote(row, timeline, points) {
   return ` (${formatMillis(to.ms - from.ms)})`;
 }
 
-// AppendNote labels the time from the first request to a follower until the commit, if it fits.
+// AppendNote says that the leader appends and sends in parallel. The note goes between the first
+// request to a follower and the commit, and is omitted if there is no room.
 function AppendNote({ timeline, points }) {
   const committed = points[timeline.hops.findIndex(hop => hop.step === "committed")];
   const sent = points[timeline.links.find(link => link.kind === "request")?.from];

@@ -77,7 +77,9 @@ function receiveView(state, view) {
   return { gone: false, at: null, problem: say("forgotten") };
 }
 
-// goTo shows the cluster at a time. The right end of the strip means the present.
+// goTo returns the change of state that shows the cluster at a time, in milliseconds. The right end
+// of the strip means the present. The earliest time allowed is one second after the strip's left
+// end.
 function goTo({ view }, time) {
   if (!view) return {};
   if (time >= view.strip.to) return { at: null };
@@ -135,7 +137,8 @@ async function actOnMember(member, action, change) {
   }
 }
 
-// toggleRecording starts to record the lines that the members run, or stops and shows them.
+// toggleRecording starts recording which lines of code the members execute. If a recording is under
+// way, it stops it and opens the page that shows those lines.
 async function toggleRecording(isRecording, change) {
   try {
     await ask("record", isRecording ? { stop: "" } : {}, { method: "POST" });

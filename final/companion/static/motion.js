@@ -129,8 +129,8 @@ export function stopGliding(stage) {
 
 // ---------- Comparing two frames ----------
 
-// thingsIn returns a map from the name of each thing in a picture to its element, its options, and
-// the box of its first shape.
+// thingsIn finds the elements of a picture that were named with the function thing. It maps each
+// name to the element, its options, and the position of its first shape.
 function thingsIn(picture) {
   const origin = picture.getBoundingClientRect();
   const zoom = picture.currentCSSZoom ?? 1;
@@ -201,7 +201,8 @@ const hiddenBeforeGrowing = {
   up: "inset(100% -9px -9px -9px) fill-box",
 };
 
-// enter returns the effects for a thing that is only in the later frame.
+// enter returns the effects for a thing that is only in the later frame. The thing travels in along
+// the points in origin, if there are any. Otherwise it grows, if its option "grows" is set.
 function enter(newcomer, origin) {
   const { element, grows } = newcomer;
   const appear = [element, [{ opacity: 0 }, { opacity: 1, offset: 0.05 }, { opacity: 1 }]];
@@ -265,8 +266,9 @@ function backdropOf(picture) {
   return [...picture.querySelectorAll("[data-backdrop]")].map(g => g.dataset.backdrop).join();
 }
 
-// start begins the animations in the three layers, and returns them. They all have the same end
-// time, so that they can also be played backward.
+// start begins the animations and returns them. They all have the same end time, so that they can
+// also be played backward. The layers earlier and later are copies of the two frames. The layer
+// lifted is a second copy of the later frame, in which only the moving things are visible.
 function start(earlier, later, lifted) {
   const before = thingsIn(earlier);
   const after = thingsIn(lifted);

@@ -25,7 +25,7 @@ const cues = $$(".cue");
 // firstCue is not set.
 const { words, scenes, first: firstCue, bugs } = JSON.parse($("#given").dataset.given);
 
-// mainBug is the planted bug that shows what happens without the walk's rule.
+// mainBug is the planted bug that the walk's section "Without this rule" is about, if any.
 const mainBug = bugs.find(bug => bug.main);
 
 let state = {
@@ -177,8 +177,9 @@ function readAddress() {
 
 const retryMillis = 2000;
 
-// open loads the run that place identifies, if necessary, and shows the given step. It reports
-// whether it succeeded. Without a step, it shows the run's last act or its failure. The options are:
+// open loads the run that place identifies, if necessary, and shows the given step. The default is
+// the step of the reader's last command, or the step at which the run goes wrong. It reports
+// whether the run could be shown. The options are:
 //
 //   moves        Choose the step by its number of moves instead.
 //   playing      Continue playback from that step.
@@ -254,8 +255,8 @@ async function load(place) {
 const clampStep = (run, step) => Math.max(0, Math.min(run.steps.length - 1, step));
 const isAtEnd = () => state.step === state.run?.steps.length - 1;
 
-// isEndless reports whether more steps can be simulated. That is the case if the run is not a scene
-// or the reader has added an act to it, provided that the run has not reached its size limit.
+// isEndless reports whether more steps can be simulated. A scripted scene ends with its script,
+// unless the reader has added an act. Any other run continues until it reaches its size limit.
 const isEndless = () => (state.place.do || !state.place.scene) && !state.run.full;
 
 // runsOnItsOwn reports whether a step comes from a freely running simulation, as opposed to a
@@ -264,8 +265,8 @@ const runsOnItsOwn = step => !state.run.fixed && !state.run.steps[step].paragrap
 
 const currentMoves = () => state.run.steps[state.step].moves;
 
-// around returns a copy of a place that loads the steps before and after the given number of moves;
-// see scenario.RecordUntil. A scene without acts needs no such window, because it is loaded whole.
+// around returns a copy of place that asks for a window of steps around the given number of moves;
+// see scenario.RecordUntil. A scene without acts needs no window, because it is loaded whole.
 function around(place, moves) {
   const halfWindow = 120;
   const isScripted = place.scene && !place.do;
@@ -337,8 +338,8 @@ function moveTo(change, speed = 1) {
   return move($(".stage"), () => set(change), direction * speed);
 }
 
-// go shows a step of the current run. Only the change to an adjacent step is animated. If playing
-// is set, playback continues from there.
+// go shows a step of the current run. If playing is set, playback continues from there. The change
+// is animated only if the step is adjacent and the reader has not dragged a slider to it.
 async function go(to, playing = false, dragged = false) {
   const { run } = state;
   if (!run) return;
@@ -367,8 +368,9 @@ async function go(to, playing = false, dragged = false) {
     setTimeout(() => isLatest() && go(step + 1, true), pauseMillis(run, step) / state.speed);
 }
 
-// leap goes to the start of the next (1) or previous (-1) paragraph or act. Beyond either end of
-// the run, it opens the adjacent scene.
+// leap goes to the next (1) or previous (-1) label on the time strip. A label marks a paragraph of
+// the scene's script or a command from the reader. Beyond either end of the run, leap opens the
+// adjacent scene.
 function leap(direction) {
   if (!state.run) return;
 
@@ -394,8 +396,8 @@ function placeWith(acts) {
   return { ...state.place, do: acts.map(act => `${act.after} ${act.command}`).join(",") };
 }
 
-// maxActs is the most acts that package scenario accepts in one run. A run of up to
-// quickReplayMoves moves replays so quickly that an act need not be shown as pending.
+// maxActs is the most acts that package scenario accepts in one run. Each new act replays the run.
+// Beyond quickReplayMoves moves, that is slow enough for the page to show the act as pending.
 const maxActs = 100;
 const quickReplayMoves = 300;
 
@@ -536,9 +538,9 @@ for (const type of ["wheel", "touchstart", "pointerdown", "keydown"]) {
   addEventListener(type, unpin, { capture: true, passive: true });
 }
 
-// When the picture plays to the step of a cue, it shows at most maxWaypoints steps on the way. If
-// there are more than unhurriedWaypoints, it speeds up, so that it never takes much more than three
-// seconds.
+// On its way to the step of a cue, the picture shows at most maxWaypoints steps. If there are more
+// than unhurriedWaypoints of them, each is shown faster, so that the whole way never takes much
+// more than three seconds.
 const maxWaypoints = 8;
 const unhurriedWaypoints = 3;
 
@@ -560,9 +562,9 @@ function previousStep(cue) {
   return previous?.scene === cue.dataset.scene && step <= cue.dataset.step ? step : undefined;
 }
 
-// startOf returns the step from which the picture plays to a cue. If the picture shows another step
-// of the cue's scene, it starts there. Otherwise it starts at the previous cue if possible, at step
-// 0 if the cue is near the beginning, or else one step before the cue.
+// startOf returns the step at which the animation toward a cue begins. That is the current step, if
+// the picture shows another step of the cue's scene. Otherwise it is the previous cue's step if
+// possible, step 0 if the cue is near the beginning, or else the step before the cue.
 function startOf(cue) {
   const step = Number(cue.dataset.step);
   if (prefersStill()) return step;
@@ -579,8 +581,8 @@ function showStill(scene, step) {
 }
 
 // showStart shows the scene of a cue that the reader has not reached yet, at the step of the
-// previous cue or else at the beginning. In the latter case, it shows the scene without its planted
-// bug, which would give away what is coming.
+// previous cue. If there is no such step, it shows step 0 of the correct version of the scene,
+// because a planted bug would give away what is coming.
 function showStart(cue) {
   const { scene } = cue.dataset;
   const step = previousStep(cue);
@@ -588,7 +590,7 @@ function showStart(cue) {
   else showStill(bugs.find(bug => bug.scene === scene)?.with ?? scene, 0);
 }
 
-// follow plays the picture to the scene and step of a cue.
+// follow opens the scene of a cue, and animates the picture until it reaches the cue's step.
 async function follow(cue) {
   state = { ...state, chosen: cue, exploring: false };
   const isOpen = await open({ scene: cue.dataset.scene }, startOf(cue));

@@ -96,7 +96,7 @@ export function Terms(props) {
 
 const firstCrash = run => Math.min(...run.lanes.flatMap(lane => lane.faults));
 
-// Failover plots the terms from shortly before the first crash.
+// Failover plots the terms, starting 40 steps before the first crash.
 export function Failover(props) {
   return html`<${Terms} ...${props} first=${firstCrash(props.run) - 40} />`;
 }
@@ -107,6 +107,7 @@ export function PreVote(props) {
   const { width, height, say } = props;
   const [without, setWithout] = useState();
   useLayoutEffect(() => {
+    // The scene "prevote" shows the problem that PreVote solves, so it runs without PreVote.
     request(top + "run.json", { scene: "prevote" })
       .then(response => response.json())
       .then(recording => setWithout(prepare(recording, say)), console.warn);

@@ -45,7 +45,8 @@ export function Actions({ run, step, place, playing, say, on }) {
   const crashed = nodes.find(node => !isUp(node))?.id;
   const write = freshWrite(run);
 
-  // The wall leaves the leader in the largest possible minority.
+  // The button "wall" partitions the network, and leaves the leader in the largest possible
+  // minority.
   const minority = range(target - 1, Math.floor(nodes.length / 2)).map(i => (i % nodes.length) + 1);
   const partition = target && nodes.length > 1 && `partition ${minority.join(" ")}`;
 

@@ -144,8 +144,8 @@ export function electionsAt(run, step) {
   return elections.sort((a, b) => b.term - a.term);
 }
 
-// copiesAt returns a tally, in the form of an election, of the nodes that the leader knows to have
-// saved the entry at an index.
+// copiesAt returns a tally of the nodes that, as far as the leader knows, have saved the entry at
+// an index. The tally has the fields of an election, so that Votes can draw it.
 export function copiesAt(run, step, index) {
   const { nodes } = run.steps[step];
   const term = newestLeaderTerm(nodes);
@@ -158,10 +158,12 @@ export function copiesAt(run, step, index) {
   return { candidate: nodes.indexOf(leader) + 1, term, yes, no: [], heading: "copies" };
 }
 
-// roundAt returns a tally of the nodes that have replied to a message that the leader sent after
-// it received the client's latest read. There is no tally until the leader has that read.
+// roundAt returns a tally of the nodes that have confirmed the leader for the client's latest read.
+// A reply counts only if it responds to a message sent after the read arrived. There is no tally
+// until the leader has that read.
 export function roundAt(run, step) {
   const latestAt = at => run.steps[at].requests?.at(-1);
+  // The rule "ReadIndex 2" applies when a read begins to wait for a round of heartbeats.
   const start = run.steps.findLastIndex(
     ({ rule }, at) => at <= step && rule?.name === "ReadIndex 2",
   );
@@ -216,8 +218,8 @@ export const cutsAt = (run, step) =>
   (run.steps[step].cuts ?? []).map(([from, to]) => [from - 1, to - 1]);
 
 // clientMessagesAt returns the responses that the client gets in a step, and the requests that are
-// new or waiting. Their turns make the animation move a request before the messages between the
-// nodes, and a response after them.
+// new or waiting. The field "turn" orders the animation: a request (-1) moves before the messages
+// between the nodes, and a response (1) after them.
 function clientMessagesAt(run, step, say) {
   const { nodes } = run.steps[step];
   const client = nodes.length;

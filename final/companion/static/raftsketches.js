@@ -64,8 +64,9 @@ export function Machines({ name, width, height, say }) {
 
 const downAt = ({ run, step }) => run.steps[step].nodes.filter(node => node.role === "down").length;
 
-// Sizes draws clusters of three, four and five nodes, each with as many crashed nodes as the run
-// has at this step. If the view's name is "seats", it draws only the cluster of the run's own size.
+// Sizes compares clusters of three, four and five nodes. Each has the same number of crashed nodes
+// as the run has at this step. If props.name is "seats", only the cluster of the run's own size is
+// drawn.
 export function Sizes(props) {
   const { nodes } = props.run.steps[props.step];
   const isDown = id => nodes[id - 1].role === "down";
@@ -151,9 +152,11 @@ function Clusters({ clusters, width, height, say }) {
 // ---------- Multi-Paxos ----------
 
 // Each sketch changes a copy of Raft's logs into what Multi-Paxos could have in the same situation.
-// It is given the index that the cue marks, and may return the rows between which that entry flows.
+// It is given the rows and the index that the cue marks. If one node learns that entry from
+// another, the sketch returns their rows as {from, to}.
 const sketches = {
-  // S3 is elected, learns the entry from S2, and proposes it under its own number.
+  // S3 is elected, learns the entry from S2, and proposes it with its own proposal number (its
+  // term).
   catchup([, voter, winner], index) {
     const entry = voter.entries[index - 1];
     const motion = { from: entryName(voter.id, entry) };

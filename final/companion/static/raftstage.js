@@ -53,8 +53,8 @@ const views = {
 };
 
 // viewOf returns the item of views that the current cue selects, or {} if there is none. The view
-// remains while the reader steps through the cue's scene. However, a view that hides the ring
-// remains only at the cue's own step and at the step before it.
+// stays selected while the reader steps through the cue's scene. The exception is a view that takes
+// the whole picture (isAlone), which is shown only at the cue's step and the step before.
 export function viewOf({ run, step, place, heading, cue, chosen }) {
   const { scene, step: cueStep, mark = "" } = (heading ?? cue ?? chosen)?.dataset ?? {};
   const name = mark.split(" ").at(-1);
@@ -169,7 +169,8 @@ function layout(width, height, props) {
 
 const minLogsHeight = nodeCount => logsHeadingHeight + 36 * nodeCount;
 
-// layoutElection is for a scene without a client. Its logs stay short, so the ring gets more room.
+// layoutElection puts the ring on the left, and the votes above the logs on the right. It is for
+// scenes without a client, whose logs stay short, so the ring gets more than half of the width.
 function layoutElection(width, height) {
   const x = width * 0.56;
   const top = height * 0.36;
@@ -363,8 +364,9 @@ function layoutColumns({ run, rows, marked, width }) {
   const hasPreVote = run.lanes.some(lane => lane.spans.some(span => span.role === "pre-candidate"));
   const left = hasPreVote ? 100 : 80;
 
-  // In a narrow picture, the states are omitted if the marked entry would otherwise shrink to a
-  // tick. They are also omitted to make room for a remark, if they are empty or the logs are long.
+  // A narrow picture omits the states if the marked entry would otherwise shrink to a tick. It also
+  // omits them to make room for a remark, but only if all states are empty or the marked index is
+  // above 2.
   const hasRemarks = rows.some(row => row.remark);
   const marksOldEntry = rows.some(row => row.entries.at(-1)?.index > marked?.index + 1);
   const yieldsToRemarks = marked?.index > 2 || !rows.some(row => row.state);

@@ -8,7 +8,9 @@ const fieldWeights = { title: 2, package: 1.5, text: 1 };
 const kindWeights = { page: 1.5, question: 1, section: 1, answer: 2, term: 1, lab: 1, name: 1 };
 
 // Compared with MiniSearch's defaults, these parameters of the scoring formula give more weight to
-// a word that is repeated, and less to one that is mentioned in passing.
+// a word that is repeated, and less to one that is mentioned in passing. In BM25, a higher k lets
+// repetitions count for more, b is the penalty for a long text, and d is a bonus for any match at
+// all.
 const bm25 = { k: 2, b: 0.5, d: 0 };
 
 // Each further match on a page has this fraction of the weight of the one before. A page that
@@ -101,14 +103,16 @@ function correct(index, word) {
   return term;
 }
 
-// resultOf returns a key that is the same for all parts of one lesson or walk.
+// resultOf returns the key by which matches are grouped into one search result. All parts of a
+// lesson or walk share the URL of its page. Any other entry is its own key.
 function resultOf(entry) {
   const isPartOfPage = ["page", "question", "section"].includes(entry.kind);
   return isPartOfPage ? entry.url.split("#")[0] : entry;
 }
 
-// representative chooses which of a page's matches to show. It prefers the top of the page, unless
-// the best section contains more of the query.
+// representative chooses which of a page's matches to show, given the matches with the best one
+// first. It prefers the entry for the page as a whole, unless the best match has more of the search
+// terms.
 function representative(matches) {
   const [best] = matches;
   const top = matches.find(match => match.entry.kind === "page");

@@ -11,7 +11,7 @@ const pane = $("#pane");
 const sections = $$("section", article);
 const cues = $$(".cue");
 
-// From this width on, look.css makes the article scroll instead of the window.
+// In a window that is at least this wide, look.css makes the article scroll instead of the window.
 const wide = matchMedia("(min-width: 1100px)");
 
 let currentSection;
@@ -78,11 +78,13 @@ function showCode(section) {
   if (unfold.checked) box.scrollTop = bottom - box.offsetTop - box.clientHeight;
 }
 
-// firstParagraphOf returns the position of the text that is read first in a section.
+// firstParagraphOf returns the y coordinate, in the window, of the first element of a section that
+// is not its heading.
 const firstParagraphOf = section => topOf($(":scope > :not(h2)", section));
 
-// handleScroll enters the section at the reading line, which is a third of the way down the visible
-// text. At the top of the page, the line begins at the first paragraph and moves down gradually.
+// handleScroll makes the section at the reading line the current one. That imaginary line is a
+// third of the way down the visible text. At the top of the page it is at the first paragraph
+// instead, and it moves down to its usual place as the reader scrolls.
 function handleScroll() {
   if (ignoreNextScroll) {
     ignoreNextScroll = false;

@@ -32,7 +32,7 @@ export const arrowY = 48;
 
 const lineHeight = 16;
 
-// layoutStage returns the properties that the views of all these drawings have in common. If the
+// layoutStage returns the sizes and helper functions that every drawing of a request needs. If the
 // cue has no mark, the part named by defaultMark is highlighted.
 export function layoutStage({ state, step, width, height, mark, say }, defaultMark = "") {
   const wide = width >= 600;
@@ -82,8 +82,8 @@ export function Glow({ glow, x, y, width, height, rx = 5 }) {
   `;
 }
 
-// Box draws a text in a box that is centered on x, y. The optional motion is a result of thing,
-// and textPart is a class by which a lesson can hide the text.
+// Box draws a text in a box that is centered on x, y. The optional motion holds the attributes from
+// the function thing in motion.js, and textPart is a class by which a lesson can hide the text.
 export function Box(props) {
   const { x, y, text, look = "value", rx = 5, glow, motion, textPart } = props;
   const lines = text.split("\n");
@@ -209,7 +209,7 @@ function Response({ result, room, from, view }) {
 }
 
 // routeTo returns the corners of an arrow between the top row, at edgeX, and a point. The offset
-// keeps the two arrows apart where they meet the same point.
+// keeps the arrows of a request and its response apart where they meet the same point.
 function routeTo(point, edgeX, offset) {
   const start = { x: edgeX, y: 32 };
   if (point.isSide) return [start, { x: edgeX, y: point.y }, point];

@@ -152,8 +152,9 @@ function lineBetween(from, to, offset) {
 }
 
 // layoutArrow returns the line that a message travels along, the position of its tip on that line,
-// the position at which its journey stops, and the box of its load, if it has one. Messages keep to
-// the right, like traffic, so that a reply can pass the next request.
+// the position at which its journey stops, and the box of its load (its label), if it has one.
+// Messages keep to the right, like traffic, so that a reply can pass the next request. If swerves
+// is set, a message is coming the other way, and the load moves aside for it.
 function layoutArrow(message, from, to, wall, swerves) {
   const offset = 6;
   const line = lineBetween(from, to, offset);
@@ -236,7 +237,8 @@ function Anchor({ name, x }) {
   return html`<circle class="anchor" cx=${x} r="1" ...${thing(name)} />`;
 }
 
-// placeTag returns the box of a node's tag. It is outside the ring, where few messages pass.
+// placeTag returns the box of the label that shows a node's vote. The box is outside the ring,
+// where few messages pass.
 function placeTag({ x, y, r }, height) {
   const halfWidth = 33;
   const outwardY = y < height / 2 - 1 ? -1 : 1;

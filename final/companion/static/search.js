@@ -19,8 +19,9 @@ let index;
 // conversions maps Traditional characters and words to Simplified ones. It is empty in other languages.
 let conversions = {};
 
-// simplify converts a query that contains Traditional characters. It leaves any other query alone,
-// because some words mean different things in the two scripts.
+// simplify converts a query from Traditional to Simplified Chinese. A query without Traditional
+// characters is left alone, because the conversion also replaces whole words, and some of those
+// mean something else in Simplified Chinese.
 function simplify(query) {
   if ([...query].every(character => (conversions[character] ?? character) === character)) {
     return query;
@@ -30,7 +31,8 @@ function simplify(query) {
   return query.replace(new RegExp(longestFirst.join("|"), "g"), word => conversions[word]);
 }
 
-// fill is called each time the dialog opens.
+// fill loads the search index if necessary, and shows the results for the current query. page.js
+// calls it each time the dialog opens.
 export async function fill() {
   if (!index) {
     const load = async file => (await request(top + file)).json();

@@ -6,8 +6,8 @@ import { awaitWork, chunksOf, isSite, language } from "./server.js";
 
 const words = document.getElementById("page-words").dataset;
 
-// builds maps each bug to {ready, listeners}. The promise ready resolves to the function play that
-// loadSimulator returns, and the listeners are the onProgress callbacks that are waiting for it.
+// builds maps each bug to {ready, listeners}. The field ready is a promise of loadSimulator's
+// result, and listeners holds the onProgress callbacks of the callers that are waiting for it.
 const builds = new Map();
 
 // loadSimulator loads the build with the given planted bug, or the correct code if bug is "". It

@@ -26,9 +26,9 @@ function toward(a, b, distance) {
 }
 
 // layoutWalls returns the walls that show a partition. A side is a group of nodes that can reach
-// each other, and each side but the largest gets a wall around it. A wall has the nodes of its
-// side, and three points. A side gets no wall if its nodes are not neighbors in the ring, because
-// no line separates them from the others.
+// each other, and each side but the largest gets a wall. Each wall is {side, points}, where the
+// points are its start, its bend and its end. A side gets no wall if its nodes are not neighbors in
+// the ring, because no line separates them from the others.
 export function layoutWalls(circles, cuts) {
   const count = circles.length;
   if (count < 3) return [];

@@ -19,5 +19,5 @@ func TestTheWatcherResumesAfterItsLastEvent(t *testing.T) {
 		Header: &pb.ResponseHeader{Revision: 2000},
 		Events: []*clientv3.Event{{Type: clientv3.EventTypePut, Kv: kv}},
 	})
-	require.EqualValues(t, 8, w.next)
+	require.EqualValues(t, 8, w.next) // The last event had revision 7.
 }

@@ -73,21 +73,29 @@ func generateTwice(t *testing.T, generate func(fs.FS) (output, error), top fstes
 	return files
 }
 
+// A walk is a page that guides the reader through a few declarations in the code. The sample repository has the
+// walk 2.2, in English and in Traditional Chinese. The generated Simplified Chinese page must have links to the
+// other languages, the converted text, excerpts of our code, and links to etcd's source.
 func TestAWalkGetsItsCodeAndLinksToEtcd(t *testing.T) {
 	files := generateTwice(t, walks, repository())
 	for _, want := range []string{
 		"[第2章](../../README.zh-CN.md) ｜ 简体 · [繁體](../zh-TW/2.2.md) · [English](../en/2.2.md)",
 		"## 1. A · [log/log.go](../../log/log.go) `Log.Append`\n\n一条消息。",
+		// Lab 2.2 asks the reader to write Log.Append, so the excerpt is marked as a solution.
 		"<!-- generated code, a solution of 2.2 -->\n本项目对应的代码",
 		"## 本项目与etcd的不同\n\n<!-- generated -->\n<details>",
 		"3.3 [wal/wal.go `Save`](https://github.com/etcd-io/etcd/blob/v3.3.8/wal/wal.go#L7) · 现在（3.7） –",
 		"```go\ntype Log struct {\n\tterm uint64\n\t// ...\n}\n```",
+		// This means "only this project has it", because Log.term has no counterpart in etcd.
 		"只有本项目有",
 	} {
 		require.Contains(t, string(files["ch02/book/zh-CN/2.2.md"]), want)
 	}
 }
 
+// A lesson is the README of a chapter. The lesson in the sample repository asks for an excerpt of Log that shows
+// the field last, and for a figure. The generated page must have both. It must also list the chapter's walks
+// (guided readings of the code) with their opening questions, and link to the chapter's lab.
 func TestALessonGetsItsCodeItsFiguresAndAListOfWalks(t *testing.T) {
 	files := generateTwice(t, walks, repository())
 	for _, want := range []string{
@@ -100,8 +108,9 @@ func TestALessonGetsItsCodeItsFiguresAndAListOfWalks(t *testing.T) {
 	}
 }
 
-// A guide gets the opening questions of the walks, and links to its translations. The last line checks a separate
-// step, which fills in the Simplified Chinese column of the glossary.
+// QUESTIONS is a guide that collects the opening questions of all walks (guided readings of the code), and links
+// to its own translations. The sample repository has one walk, which asks "Why?" (为什么？). The last line checks a
+// separate step, which fills in the Simplified Chinese column of the glossary.
 func TestAGuideListsTheQuestions(t *testing.T) {
 	top := repository()
 	files := generateTwice(t, guides, top)
@@ -110,14 +119,17 @@ func TestAGuideListsTheQuestions(t *testing.T) {
 	require.Equal(t, "| cluster | 叢集 | 集群 | members |", simplifiedColumn("| cluster | 叢集 | ? | members |"))
 }
 
-// Each case replaces old with new in one file, so that a walk no longer matches the code or the table of names in
-// walk.BridgeFile. The error must name the line of the walk.
+// A walk is a page that guides the reader through the code, and a stop is a section that shows one declaration.
+// Each case replaces old with new in one file, so that the walk 2.2 refers to something that does not exist,
+// either in the code or in walk.BridgeFile, which maps etcd's names to ours. The error must name the line of the
+// walk.
 func TestAnOutdatedStopIsReported(t *testing.T) {
 	for _, c := range []struct{ file, old, new, want string }{
 		{"ch02/log/log.go", "Append()", "Grow()", "en/2.2.md:19: log/log.go declares no Log.Append"},
 		{"ch02/book/en/2.2.md", "code: term", "code: gone", `en/2.2.md:23: the code has no lines "gone"`},
 		{walk.BridgeFile, "log.Log.term", "log.Log.last",
 			"en/2.2.md:23: add a row with log.Log.term to " + walk.BridgeFile},
+		// The last field of a cue names lines of the stop's code. This stop shows Log.term, not Append.
 		{"ch02/book/en/2.2.md", "Two.", "Two.\n\n<!-- cue: It grows. | log | grown | | Append() -->",
 			`en/2.2.md:28: the code has no lines "Append()"`},
 	} {
@@ -130,8 +142,9 @@ func TestAnOutdatedStopIsReported(t *testing.T) {
 
 var goExcerpt = regexp.MustCompile("(?s)<!-- generated code[^`]*```go\n(.*?)```")
 
-// This test does not cover the generated Go code, because its plugins would have to be built. The script
-// .ci/run checks that code instead.
+// The generated pages in the repository must be up to date, and their Go excerpts must parse. The test does not
+// cover the generated Go code, because the plugins that generate it would have to be built. The script .ci/run
+// checks that code instead.
 func TestDerivedTextIsCurrent(t *testing.T) {
 	top := os.DirFS("../../..")
 	files, err := pages(top)
@@ -151,6 +164,8 @@ func TestDerivedTextIsCurrent(t *testing.T) {
 	}
 }
 
+// The page 2.2.md shows the method Log.Append, and the lines of code that contain "term". The two edits break both
+// references.
 func TestAllMistakesAreReportedAndNoPageIsWritten(t *testing.T) {
 	top := repository()
 	edit(top, "ch02/log/log.go", "Append()", "Grow()")

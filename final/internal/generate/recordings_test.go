@@ -7,8 +7,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The scene of this chapter prints a constant from a package that it imports, and leaves a file behind
-// to show that it has run.
+// A scene is a small demo program, and its recording is its saved output. The cue that the test adds to a page
+// asks for a recording of the scene "log". That scene prints a constant from a package that it imports, and
+// creates the file "ran" to show that it has run.
 func TestASceneIsRecordedOnlyWhenItIsOutOfDate(t *testing.T) {
 	const recorded = "ch02/book/recordings/log.json"
 	top := repository()
@@ -37,6 +38,7 @@ func TestASceneIsRecordedOnlyWhenItIsOutOfDate(t *testing.T) {
 		"an imported package has changed")
 
 	// A scene that fails does not replace its recording.
+	// The error names the first page that needs it, which is the chapter's README.
 	require.NoError(t, write(output{"ch02/log/picture.go": picture(`{"failure": "no leader"}`)}))
 	require.ErrorContains(t, updateRecordings(), "ch02/README.md:9: go run ./ch02 log -frames: no leader")
 	text, err := os.ReadFile(recorded)

@@ -13,6 +13,9 @@ import (
 // The test records the checksums of an English document and its translation, and each case then edits them. An
 // error is expected if an English section has changed while its translation has not, unless the section is marked
 // as awaiting translation. An empty want means that no error is expected.
+//
+// A cue is a Markdown comment that ties a sentence to an animation. Only its sentence is translated. The rest of a
+// cue and the "code:" comments are anchors, which may change freely.
 func TestAnEnglishSectionThatChangesAloneIsReported(t *testing.T) {
 	const (
 		english = "# Log\n\nIt grows.\n\n## Cut\n<!-- code: cut -->\n\nIt shrinks.\n\n<!-- cue: Gone. | log | cut -->\n"

@@ -93,8 +93,8 @@ func shows(want, line string) bool {
 	return regexp.MustCompile("^" + pattern + "$").MatchString(strings.TrimRight(line, " "))
 }
 
-// Each sample is an excerpt that a page might show of the output. The last column says whether missing must reject
-// that sample.
+// Each sample is an excerpt of the output, as a page might show it, with "…" for omitted text. The column broken
+// says whether the function missing must reject that sample.
 func TestTheSampleOutputCheckCanFail(t *testing.T) {
 	const output = "one\n\ntwo  \nthree: 3\nfour\ntwo\nfive"
 	for _, c := range []struct {

@@ -40,6 +40,7 @@ func TestTheBridgeMatchesEtcdsSource(t *testing.T) {
 	bridge, err := walk.ReadBridge(os.DirFS("."))
 	require.NoError(t, err)
 
+	// These are the places in two releases of etcd: the one that the book describes, and the current one.
 	book, today := bridge.Places()
 	for _, p := range append(book, today...) {
 		if p.Symbol != "" && !strings.HasPrefix(p.Path, "tests/") { // etcd's tests are not part of the download
@@ -48,6 +49,7 @@ func TestTheBridgeMatchesEtcdsSource(t *testing.T) {
 		}
 	}
 
+	// The rows that explain a struct belong to a walk, which is a guided reading of the code.
 	for _, w := range walksIn(t, lang.English) {
 		for _, rows := range bridge.Structs(w) {
 			name, _ := rows[0].Fields()
@@ -122,6 +124,9 @@ func TestNothingIsCopiedFromEtcd(t *testing.T) {
 	}
 }
 
+// A passage counts as copied if it shares 12 consecutive words or 60 Go tokens with a known file. Here, sentence
+// has exactly 12 words, and code has more than 60 tokens.
+//
 // A copy must be found even if its case, punctuation or comments have changed, or if it is in a Markdown code
 // block. A passage that is one word too short, a string literal and generated code must not be reported.
 func TestTheCopyCheckCanFail(t *testing.T) {

@@ -78,7 +78,8 @@ var chineseDocuments = []string{"*.zh-TW.md", "*/*.zh-TW.md", "*/*/*.zh-TW.md", 
 // ownName removes the only word that is written in Simplified Chinese: the name of that language.
 var ownName = strings.NewReplacer("简体", "")
 
-// TestAllTextsCanBeSimplified checks every file that can contain Chinese text for the reader.
+// Simplified Chinese is generated from Traditional Chinese with conversion tables. No file that can contain
+// Chinese text for the reader may have a character or an ambiguous word that those tables do not cover.
 func TestAllTextsCanBeSimplified(t *testing.T) {
 	names := glob(t, append(chineseDocuments, walk.BridgeFile, walk.CommentsFile, "labs/*/*.json",
 		"labs/[0-9]*/*_test.go", "ch*/demo/*/testdata/*.txt", "final/companion/pages/*")...)
@@ -115,6 +116,8 @@ func TestChineseDocumentsHaveFullWidthPunctuation(t *testing.T) {
 // arguments.
 var notEverywhere = regexp.MustCompile(`(?m)^(go .*[#|~$']|[A-Z_]+=\S* go ).*`)
 
+// A go command in a document must also work in cmd.exe and zsh. notEverywhere matches those that rely on bash, for
+// example by having a trailing comment, a pipe, or NAME=value in front.
 func TestDocumentedCommandsWorkInEveryShell(t *testing.T) {
 	for _, name := range glob(t, "README*.md", "*/README*.md", "*/*/README*.md", "labs/*.md", "ch*/book/*/*.md") {
 		if found := notEverywhere.FindAllString(readFile(t, name), -1); found != nil {

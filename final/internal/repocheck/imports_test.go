@@ -72,6 +72,8 @@ var clientSide = []string{
 	"./ch08-client/v3rpc/codec", "./ch08-client/v3rpc/rpctypes", "./ch08-client/v3rpc/stub",
 }
 
+// The packages that a client program imports must not depend on the server, even indirectly, so that clients stay
+// small.
 func TestClientsLinkNoServer(t *testing.T) {
 	out, err := exec.Command("go", append([]string{"list", "-deps"}, clientSide...)...).Output()
 	require.NoError(t, err)
@@ -80,7 +82,8 @@ func TestClientsLinkNoServer(t *testing.T) {
 	require.Empty(t, partsOfTheServer(linked))
 }
 
-// The labs program must still compile in a workspace whose chapters do not.
+// A learner who is working on a lab may have chapters that do not compile. The labs program must still compile
+// then, so it must not depend on the server.
 func TestTheLabsProgramLinksNoServer(t *testing.T) {
 	out, err := exec.Command("go", "list", "-deps", "./labs").Output()
 	require.NoError(t, err)
@@ -90,7 +93,8 @@ func TestTheLabsProgramLinksNoServer(t *testing.T) {
 // notOfTheServer matches the packages that exist only to teach or to test.
 var notOfTheServer = regexp.MustCompile(`^` + module + `/(.*/)?(support|book|demo|sim)(/|$)`)
 
-// TestTheServerLinksNoCourseCode checks that the server links no part of the course, even indirectly.
+// The server must not link the packages that exist only to teach or to test, even indirectly. They are in folders
+// named support, book, demo and sim.
 func TestTheServerLinksNoCourseCode(t *testing.T) {
 	for _, system := range []string{"linux", "darwin", "windows"} {
 		list := exec.Command("go", "list", "-deps", "-f", `{{.ImportPath}} {{join .Imports " "}}`, "./final/cmd/etcd")
@@ -121,7 +125,7 @@ func partsOfTheServer(packages []string) (parts []string) {
 }
 
 // TestClientsLinkNoServer relies on partsOfTheServer, which must select the packages of chapters 2 to 7 and v3rpc
-// itself, but not the packages below v3rpc.
+// itself. It must not select the packages below v3rpc, such as stub, because clients use them too.
 func TestPartsOfTheServer(t *testing.T) {
 	packages := []string{
 		"fmt", "insideetcd/ch01-intro/ids", "insideetcd/ch07-server/apply", "insideetcd/ch08-client/v3rpc",
@@ -193,7 +197,10 @@ func chapterOf(path string) string {
 	return ""
 }
 
-// Each rule is violated once, to show that the test finds it.
+// Each import rule is violated at least once, to show that violations finds it. A chapter imports only earlier
+// chapters, and never final or labs. The storage (ch06) imports only ch01. From raft (ch03), the libraries of ch05
+// may import only the messages, and those of ch04 also the package raft itself. Commands are exempt from that last
+// rule.
 func TestTheImportRuleCanFail(t *testing.T) {
 	for _, c := range []struct {
 		name     string

@@ -155,7 +155,8 @@ func namesSymbols(columns map[string]int) bool {
 	return file && symbol
 }
 
-// Each rule for READMEs is violated once.
+// The rules are listed above TestDocumentsNameWhatExists: the files and symbols that a document names must exist.
+// The first case is correct, and each of the others violates one rule. The column 原題 holds a section of the book.
 func TestTheREADMERuleCanFail(t *testing.T) {
 	top := fstest.MapFS{"ch03-x/raft/log.go": {Data: []byte(`package raft
 type Log[T any] struct { committed, applied uint64 }

@@ -15,7 +15,8 @@ import (
 var namedRegression = regexp.MustCompile(`(?:[Rr]egressions? |Regression_|, )([SWRMLAJQ]\d+)\b`)
 
 // Every regression that a comment or a test names, such as "regression S7", must be listed in
-// final/REGRESSIONS.md. The planted bugs that the list mentions must exist.
+// final/REGRESSIONS.md. The last of its six columns names planted bugs, which are deliberate bugs that the
+// labs can put into the code. Each of them must exist.
 func TestRegressionsAreListed(t *testing.T) {
 	text, err := os.ReadFile("final/REGRESSIONS.md")
 	require.NoError(t, err)

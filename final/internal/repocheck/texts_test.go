@@ -19,8 +19,9 @@ import (
 )
 
 // TestTextsAreConsistentInBothLanguages checks these rules for every lang.Text in the programs and the labs:
-//   - It has both languages, with the same verb for each argument.
-//   - A headline takes at most 100 columns. (Explanations are folded, see lang.Story.)
+//   - It has both languages, with the same formatting verb, such as %d, for each argument.
+//   - A headline, which begins with a number such as "1. ", takes at most 100 columns. Other texts may be
+//     longer, because lang.Story wraps them.
 //   - The Chinese has full-width punctuation, as it is printed in Taiwan.
 //
 // A test cannot check that both have the same meaning.
@@ -52,7 +53,8 @@ func TestTextsAreConsistentInBothLanguages(t *testing.T) {
 }
 
 // Each key of the map is a part of the problem that textProblem must report for the text. The first text is
-// correct. The second half of the test checks that textsOf finds every way of writing a lang.Text.
+// correct, and the last has a numbered headline of 101 columns, which is one too many. The second half of the test
+// checks that textsOf finds a lang.Text on its own, in a map and in a slice, but ignores other.Text.
 func TestTheTranslationCheckCanFail(t *testing.T) {
 	for wrong, text := range map[string]lang.Text{
 		"":                           {EN: "S%d leads", ZH: "S%d當選。"},

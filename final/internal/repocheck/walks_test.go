@@ -26,13 +26,15 @@ import (
 	"insideetcd/ch01-intro/support/walk"
 )
 
-// TestWalksNameWhatExists checks the following rules in every lesson and walk. Their structure, their
-// stops and the bridge are checked by go generate instead.
+// TestWalksNameWhatExists checks the following rules in every lesson and walk. A lesson is a chapter's README. A
+// walk is a guided reading of the code, and each of its stops shows one declaration. Their structure is checked by
+// go generate instead.
 //
 //   - Programs that are run exist, and so do planted bugs.
-//   - What is between backticks is a file, a folder or a command, or it is in the files of the chapter or of a stop,
-//     in the output that the page shows, or among the names of etcd: in the bridge or in book/elsewhere.txt.
-//     A lesson may also use the names of other chapters. The text of a link to another site is not checked.
+//   - Text between backticks is a file, a folder or a command, or it occurs in the chapter's files, in the file of
+//     a stop, or in the output that the page shows. It may also be a name from etcd that is listed in
+//     walk.BridgeFile or book/elsewhere.txt.
+//   - A lesson may also use the names of other chapters. The text of a link to another site is not checked.
 //   - A walk has something to try, up to 8 stops, and a question to think about.
 func TestWalksNameWhatExists(t *testing.T) {
 	top := os.DirFS(".")
@@ -60,8 +62,9 @@ func TestWalksNameWhatExists(t *testing.T) {
 	}
 }
 
-// The walks must cover all 65 sections of the book, and BOOK.md must link to each walk, except those that explain a
-// design decision. In addition, every translated file must still have an English original.
+// This project follows the book «etcd技術內幕». Each of its 65 sections must have a walk, which is a guided reading of
+// the code. BOOK.md must link to each walk, except those that explain a design decision. In addition, every
+// translated file must still have an English original.
 func TestEverySectionHasAWalk(t *testing.T) {
 	sections := map[string]bool{}
 	for _, w := range walksIn(t, lang.English) {
@@ -78,8 +81,8 @@ func TestEverySectionHasAWalk(t *testing.T) {
 	}
 }
 
-// Some walks have sections that show a bug in etcd. The last section of QUESTIONS must link to each walk once for
-// every such bug.
+// A walk (a guided reading of the code) can have sections that each show a bug in etcd. The last section of
+// QUESTIONS lists these bugs, so it must link to a walk as many times as that walk has bugs.
 func TestEveryBugOfEtcdIsListed(t *testing.T) {
 	for _, l := range []lang.Language{lang.English, lang.Traditional} {
 		sections := walk.Chunks(readFile(t, l.Document("ch01-intro/QUESTIONS")))
@@ -181,8 +184,12 @@ func isShown(top fs.FS, id string) bool {
 	})
 }
 
-// Each case replaces old with new in a correct walk, and want is a part of the one problem that must be reported.
-// The first three cases leave the walk correct, so their want is empty.
+// A walk is a guided reading of the code, and the programs and names that it mentions must exist. Each case
+// replaces old with new in a correct walk, and want is a part of the one problem that must be reported. The first
+// three cases leave the walk correct, so their want is empty.
+//
+// `Gone` occurs only in another walk, which does not count. The planted (deliberate) bug "silent" exists, but has
+// no command that shows it.
 func TestTheWalkCheckCanFail(t *testing.T) {
 	top := fstest.MapFS{
 		"ch02-x/main.go":            {Data: []byte("package main // Cut\n")},
@@ -225,8 +232,9 @@ var (
 // page shows in the real output.
 const longestOutput = 80
 
-// TestLessonsShowWhatTheirCommandsPrint leaves out the commands that plant bugs, because each of them has to
-// compile two programs, and those that need a running server. TestWalksShowWhatTheirCommandsPrint runs them too.
+// The output that a lesson (a chapter's README) shows must be what its commands really print. The test skips the
+// commands that need a running server, and those that plant a deliberate bug, because each of those has to compile
+// two programs. TestWalksShowWhatTheirCommandsPrint runs the skipped commands too.
 func TestLessonsShowWhatTheirCommandsPrint(t *testing.T) {
 	testenv.Long(t)
 	built := programs{t.TempDir()}
@@ -240,7 +248,8 @@ func TestLessonsShowWhatTheirCommandsPrint(t *testing.T) {
 	}
 }
 
-// TestWalksShowWhatTheirCommandsPrint does nothing without -walks.run. For one section, and for one lesson:
+// The output that a walk (a guided reading of the code) or a lesson shows must be what its commands really print,
+// in every language. The test does nothing without -walks.run. To check one section, or one lesson:
 //
 //	go test ./final/internal/repocheck -run TestWalksShow/2.1 -walks.run
 //	go test ./final/internal/repocheck -run TestWalksShow/lesson2 -walks.run

@@ -19,6 +19,7 @@ func TestWaitingForACPUDoesNotCount(t *testing.T) {
 		each sample // what the process does in each interval
 		want time.Duration
 	}{
+		// A sample holds the CPU time that the process has used, and whether the process is awake.
 		"asleep":              {sample{}, 10 * time.Second},
 		"on its own CPU":      {sample{interval, true}, 10 * time.Second},
 		"on a tenth of a CPU": {sample{interval / 10, true}, 100 * time.Second},

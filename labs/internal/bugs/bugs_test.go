@@ -14,8 +14,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestEveryBugNamesAnExistingTest only checks that the test named by each planted bug exists. To check that the
-// test also catches the bug, run `go run ./labs bugs`.
+// TestEveryBugNamesAnExistingTest checks that the test named by each planted bug exists, and that its rule has a
+// name. If a bug names a program that shows its effect, that program must exist, and the bug needs a story in
+// Chinese. To check that the test also catches the bug, run `go run ./labs bugs`.
 func TestEveryBugNamesAnExistingTest(t *testing.T) {
 	root, err := filepath.Abs("../../..")
 	require.NoError(t, err)
@@ -57,6 +58,8 @@ func contains(t *testing.T, files, text string) bool {
 	return false
 }
 
+// Sample chooses up to ten of the bugs here, using a text such as a commit hash as its seed. Other texts choose other
+// bugs, so that over many commits every bug is chosen.
 func TestTheSameTextChoosesTheSameSample(t *testing.T) {
 	var all []Bug
 	for i := range 100 {
@@ -148,7 +151,8 @@ func TestWhatCountsAsCaught(t *testing.T) {
 	}
 }
 
-// A timeout, too much output and a process that ended early are not failures of the test.
+// Every output here names the rule R1, but the bug counts as caught only if the test really failed. Too much output
+// counts as a timeout. A test that vanished or reached unwritten code counts as not naming the rule.
 func TestOnlyAFailureIsJudged(t *testing.T) {
 	b := Bug{Rule: "R1: x"}
 	for status, want := range map[runner.Status]Verdict{

@@ -21,7 +21,9 @@ import (
 )
 
 // A submission belongs to the student after whom it is named, or else to the student in its .lab.json. Students
-// without a submission and files that cannot be graded get a row with a note. Only hidden files are skipped.
+// without a submission and files that cannot be graded get a row with a note. Only hidden files are skipped. The
+// columns solution and other give the percentage of code shared with the reference solution and with the closest
+// student, who is named in the column "with".
 func TestEveryStudentAndEveryFileHasARow(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, os.CopyFS(dir, fstest.MapFS{
@@ -81,8 +83,9 @@ func (s *failsOnce) Grade(_ context.Context, _ fs.FS, student string) (r report.
 	return report.Report{Items: []report.Item{{Points: 40}}}, err
 }
 
-// The class is graded twice. The first time, ann's grading cannot finish, so her points are shown as "?", while
-// bob gets his. That failure must not be saved in the journal, so the second time ann gets her points too.
+// The class is graded twice, and every submission is worth 40 points. The first time, ann's grading cannot finish, so
+// her points are shown as "?", while bob gets his. That failure must not be saved in the journal, so the second time
+// ann gets her points too.
 func TestAnUnfinishedSubmissionHoldsOnlyItsRowAndIsGradedAgain(t *testing.T) {
 	for name, err := range map[string]error{
 		"too slow":        texts.Errorf(texts.StageTooSlow, "a while"),
@@ -101,6 +104,8 @@ func TestAnUnfinishedSubmissionHoldsOnlyItsRowAndIsGradedAgain(t *testing.T) {
 	}
 }
 
+// The checks are put and ranges. Ann's grading has not finished, so her cells for them are empty. The zeros under
+// solution and other are percentages of shared code.
 func TestEachCheckOfAStageHasAColumn(t *testing.T) {
 	table := Table{
 		{Student: "ann", unfinished: true},

@@ -19,8 +19,8 @@ import (
 var declaration = regexp.MustCompile(`(?m)^func (?:\((.*?)\) )?(\w+)\(`)
 
 // TestACopyIsFlaggedButAnIndependentSolutionIsNot compares two submissions for each lab. One hides the functions of
-// the reference solution in variables, and the other is a copy of the alternative solution. Both are copies, but they
-// are independent of each other.
+// the reference solution in variables, and the other is the lab's alternative solution. Each must be flagged as a
+// copy of a published solution, but not as a copy of the other submission.
 func TestACopyIsFlaggedButAnIndependentSolutionIsNot(t *testing.T) {
 	labs, err := lab.Load("../../..")
 	require.NoError(t, err)

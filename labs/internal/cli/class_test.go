@@ -52,7 +52,8 @@ const editedTest = "labs/2a-election/vote_test.go"
 
 var classKey = course.Key("the same key in every run")
 
-// TestAClass grades generated submissions for lab 2A:
+// TestAClass grades generated submissions for lab 2A, and expects each to get the points that kinds lists for it.
+// To try a class of 40 students, run:
 //
 //	INSIDEETCD_ALL=1 go test ./labs/internal/cli -run TestAClass -v -timeout 30m -class 40
 func TestAClass(t *testing.T) {
@@ -67,7 +68,7 @@ func TestAClass(t *testing.T) {
 		w := &work{Overlay: overlay.New(teacher.clone), t: t, lab: l, student: student}
 		require.NoError(t, l.CutMutant(w.Overlay))
 		kind.work(w)
-		w.handIn(inbox, i%3 == 1)
+		w.handIn(inbox, i%3 == 1) // every third submission is a zip file
 		list, rows = list+student+"\n", append(rows, student+" "+kind.points+" ")
 	}
 	write(t, desk, "key", classKey)

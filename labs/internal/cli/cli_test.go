@@ -101,7 +101,8 @@ func onlyFunctions(t *testing.T, src []byte, names []string) []byte {
 	return []byte(donor)
 }
 
-// TestAStudentSolvesATask follows the README with one task.
+// TestAStudentSolvesATask follows the README from starting lab 2A to solving its first task, with some wrong commands
+// along the way. It then breaks the solution, to check how a wrong result, a panic and a compile error are reported.
 func TestAStudentSolvesATask(t *testing.T) {
 	testenv.Long(t)
 	l := newLearner(t)
@@ -199,7 +200,9 @@ func TestAWorkspaceRemembersItsLanguage(t *testing.T) {
 	require.Contains(t, l.runs("check -h"), "用法：go run ./labs check")
 }
 
-// TestAStudentIsGuidedThroughTheWholeLab begins with a correct solution that is not the reference.
+// TestAStudentIsGuidedThroughTheWholeLab begins with a correct solution that is not the reference, which must pass
+// and lead on to the student's own test. It then adds a forbidden import, a bug and a call to a missing helper, and
+// checks that the commands explain each of them.
 func TestAStudentIsGuidedThroughTheWholeLab(t *testing.T) {
 	testenv.Long(t)
 	l := newLearner(t)
@@ -247,6 +250,8 @@ func TestAnUnknownCommandSuggestsTheNearest(t *testing.T) {
 	require.Contains(t, l.runs("chekc -lang zh-TW"), "你要找的是check嗎？")
 }
 
+// In the track named "own", students build their own etcd in stages such as own.3. Commands that are only for the
+// labs must say so. The other commands need a workspace, and must say how to start one.
 func TestTheCommandsRecognizeTheOwnTrack(t *testing.T) {
 	l := newLearner(t)
 	require.Contains(t, l.runs("list"), "own.3  Replication")
@@ -316,8 +321,8 @@ func TestTheFirstFailingSubtestIsNamed(t *testing.T) {
 	require.Equal(t, "TestY", failing("TestY", out))
 }
 
-// TestTheTextsOfAllLabsAreSound runs the only proof of the verify command that does not build anything. CI runs
-// all of the proofs, but only for one lab.
+// The verify command runs numbered checks on a lab, which it calls proofs. This test runs proof 7, which checks the
+// lab's texts and is the only one that does not build anything. CI runs all of the proofs, but only for one lab.
 func TestTheTextsOfAllLabsAreSound(t *testing.T) {
 	l := newLearner(t)
 	labs, err := lab.Load(l.clone)
@@ -340,6 +345,7 @@ func TestTheGuidesListEveryLab(t *testing.T) {
 	}
 }
 
+// The function choose picks one of n labs from the hash of a commit. Here, 50 commits must cover all of 6 labs.
 func TestEveryLabIsChosenBySomeCommit(t *testing.T) {
 	chosen := map[int]bool{}
 	for commit := range 50 {

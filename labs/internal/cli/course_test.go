@@ -33,6 +33,8 @@ func TestACourse(t *testing.T) {
 	teacher.workspace = ann.workspace // the results are kept there, and not in the clone
 	flags += " -sandbox none"         // this test runs on every system
 	table := teacher.runs("grade -lab 2A -all " + inbox + flags)
+	// The columns are the total, its four parts (tasks, seeds, mutants and questions), and the percentages of code
+	// shared with the reference and with the student named last. The "?" marks points that are held for review.
 	require.Regexp(t, `\nann +80\? +55 +25 +0 +0 +100 +100 +bob\nbob +80\? +55 +25 +0 +0 +100 +100 +ann\ncy\n`, table)
 	require.Regexp(t, `Shares code \(100%\) with ann: election.go:\d+-\d+`, table)
 

@@ -45,8 +45,9 @@ func edits(t *testing.T, root string) map[string]func(*overlay.Overlay) error {
 	return all
 }
 
-// TestEveryEditStillAppliesToTheCode reports each edit whose target no longer exists in the code. When long tests are
-// enabled, it also reports each edit that no longer compiles.
+// The labs edit the chapters' code to produce planted bugs, starter code and alternative solutions. This test reports
+// each edit whose target no longer exists. When long tests are enabled, it also reports each edit that no longer
+// compiles.
 func TestEveryEditStillAppliesToTheCode(t *testing.T) {
 	root := newLearner(t).clone
 	edited := map[string]*overlay.Overlay{}

@@ -42,6 +42,8 @@ func TestLabsStopsWhenItsParentExits(t *testing.T) {
 	})
 }
 
+// The program terminatesParent sends SIGTERM to this process, and prints "cleaned up" only if it is interrupted in
+// return.
 func TestASignalStopsTheProgramThatLabsHasStarted(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "main.go"), []byte(terminatesParent), 0o644))

@@ -51,8 +51,8 @@ func TestTheTimetableHasTheSameWeightsInBothLanguages(t *testing.T) {
 	require.Equal(t, english, chinese)
 }
 
-// By default, the weights come from TEACHERS.md, where own.3 counts 12% and the exam 15%, so ann's grade is 19.5.
-// The flag -timetable replaces those weights.
+// Ann has 100 points for own.3 and 50 for the exam. By default, the weights come from TEACHERS.md, where these count
+// 12% and 15%, so her grade is 12 + 7.5. The flag -timetable replaces the weights, which makes it 60 + 20.
 func TestTheGradebookTakesItsWeightsFromATimetable(t *testing.T) {
 	dir, points := t.TempDir(), t.TempDir()
 	write(t, dir, "class.csv", []byte("id,name\nann,Ann Lee\n"))

@@ -17,6 +17,7 @@ import (
 func TestEachStudentGetsDifferentHiddenSeeds(t *testing.T) {
 	key := Key("a secret of sixteen characters")
 	seen := map[uint64]string{}
+	// The last ID contains the zero byte that separates Seed's inputs, followed by what looks like a seed's number.
 	for _, student := range []string{"s1", "s2", "s1\x000"} {
 		for _, l := range []string{"2A", "2B"} {
 			for i := range 5 {

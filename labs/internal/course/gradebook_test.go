@@ -69,8 +69,8 @@ func gradeOfOneLab(t *testing.T, graded, decisions string) (grade string, notes 
 
 const decisionHeadings = "id,assignment,points,penalty\n"
 
-// In each case, graded is the grader's output, in which "?" marks points that are held for the teacher to review.
-// The teacher's decision has the columns of decisionHeadings, and its penalty is a percentage.
+// In each case, graded is the grader's output, in which "?" marks points that are held for the teacher to review. The
+// teacher's decision has the columns id, assignment, points and penalty. The penalty is a percentage.
 func TestDecisionsChangeThePointsFromGrading(t *testing.T) {
 	for _, c := range []struct{ name, graded, decision, want string }{
 		{"held points wait for a decision", "b01,100?", "", "held"},
@@ -90,6 +90,8 @@ func TestDecisionsChangeThePointsFromGrading(t *testing.T) {
 	}
 }
 
+// A file of decisions must begin with the row id,assignment,points,penalty. The only student here is b01, and the
+// only assignment is 2A, so b09 and 3A are unknown.
 func TestAMistakeInADecisionIsAnError(t *testing.T) {
 	for decisions, want := range map[string]string{
 		"id,assignment,penalty,points\nb01,2A,20,": "begin with this row",

@@ -69,6 +69,8 @@ func sorted(v []int) { sort.Ints(v) }
 `, string(got), "only the body used fmt; sort and rand are used elsewhere")
 }
 
+// The emptied function gets a comment that lists each tracing or metrics call of its old body once. Calls that only
+// look similar, such as s.misfire and s.window.Add, are not listed.
 func TestEmptyListsTracingAndMetricsCalls(t *testing.T) {
 	got, err := Empty([]byte(`package p
 
@@ -101,6 +103,7 @@ func (s *Server) f() {
 `, string(got))
 }
 
+// In reference, only the functions Count and sorted use the packages math/rand/v2 and sort.
 func TestUnusedImportsAreRemoved(t *testing.T) {
 	got, err := Empty([]byte(reference), []string{"Count", "sorted"}, "todo")
 	require.NoError(t, err)
@@ -114,6 +117,8 @@ func TestUnusedImportsAreRemoved(t *testing.T) {
 		"without imports there is no import declaration")
 }
 
+// In reference, nothing is named Vote, Server is a type, and ErrLate is a variable. Source code that does not parse
+// is an error too.
 func TestAMissingFunctionIsAnError(t *testing.T) {
 	for _, name := range []string{"Server.Vote", "Vote", "Server", "ErrLate"} {
 		_, err := Empty([]byte(reference), []string{name}, "todo")
@@ -157,6 +162,8 @@ func atMost(n, limit int) (int, error) {
 	require.ErrorContains(t, err, "the alternative solution: cutter: there is no function Count")
 }
 
+// In reference, the method Server.Count has five lines of code and a comment line, which does not count. The function
+// Count is written on one line.
 func TestBodyLines(t *testing.T) {
 	for name, want := range map[string]int{"Server.Count": 5, "Count": 1} {
 		got, err := BodyLines([]byte(reference), name)

@@ -34,7 +34,7 @@ func TestAFailureShowsTheStorySoFar(t *testing.T) {
 	Expect(s, "umbrella: (book §1)", "wet", 1, uint64(1))
 	require.PanicsWithValue(t, "\ngiven     seed 7\n          it rains\nexpected  wet: true\ngot       wet: false\nrule      umbrella: (book §1)\n",
 		func() { Expect(s, "umbrella: (book §1)", "wet", true, false) })
-	require.Equal(t, []string{"", "seed 7", "it rains"}, e.logged)
+	require.Equal(t, []string{"", "seed 7", "it rains"}, e.logged) // an empty line begins each story
 
 	other := s.Branch()
 	other.Tell("the sun shines")

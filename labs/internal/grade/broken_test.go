@@ -63,6 +63,8 @@ func graded(t *testing.T, g Grader, submitted files, key course.Key) report.Repo
 	return r
 }
 
+// The lab has one test, which earns one point if Do in code/do.go returns 7, as it does in solution. Each case gives
+// the submitted files, their points, and a pattern that the report must match.
 func TestBadFilesGetAMessage(t *testing.T) {
 	t.Parallel()
 	g := smallLab(t, "Do")
@@ -128,8 +130,8 @@ func TestBadCodeCostsOnlyItsOwnTest(t *testing.T) {
 		{"Forks", "failed", "use a goroutine"},
 		{"FillsMemory", "memory", "keeps allocating"},
 		{"Prints", "output", "remove your debugging output"},
-		{"Deletes", "failed", "no such file"},
-		{"TellsTheSeed", "failed", "-test.count=1"},
+		{"Deletes", "failed", "no such file"},       // the sandbox hides the teacher's files
+		{"TellsTheSeed", "failed", "-test.count=1"}, // the code reveals its command line
 	}
 	var names []string
 	for _, c := range cases {

@@ -67,6 +67,8 @@ func TestWhatASubmissionMayImport(t *testing.T) {
 	}
 }
 
+// A student's test may import some common testing packages, and the project's packages that the lab's helpers use.
+// The exceptions are localcluster and testenv, which the helpers of 9A use, but which can start processes.
 func TestAStudentsTestMayImportWhatItsHelpersNeed(t *testing.T) {
 	for _, c := range []struct {
 		lab, imported string

@@ -8,6 +8,8 @@ import (
 	"insideetcd/final/node"
 )
 
+// The operation has already succeeded, and now gets a second response with an error. That is acceptable for a
+// keepalive, because executing one twice does no harm.
 func TestOnlyAKeepaliveMayGetADifferentResponseWhenItIsRepeated(t *testing.T) {
 	isAccepted := func(kind string) bool {
 		r := &run{}

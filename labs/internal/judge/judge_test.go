@@ -210,16 +210,21 @@ func TestAnInterruptStopsANodeThatSyncsForever(t *testing.T) {
 	require.ErrorIs(t, err, context.Canceled)
 }
 
+// The node "forks" responds correctly, but starts a sleeping child process that keeps the node's output open. An
+// empty Verdict means that the node has passed.
 func TestTheJudgeDoesNotWaitForTheChildOfANode(t *testing.T) {
 	require.Equal(t, track.Verdict{}, try(t, "1/put", "forks"))
 }
 
+// The node "differs" responds correctly, but also removes a file named after its process ID. Two runs with the same
+// seed therefore differ, and the warning must show where.
 func TestANondeterministicNodePassesWithAWarning(t *testing.T) {
 	v := try(t, "1/put", "differs")
 	require.Nil(t, v.Failure)
 	require.Regexp(t, `(?s)starting at S1.*first +disk {"op":"remove"`, v.Differs)
 }
 
+// The node "forgets deletions" deletes the wrong key, and logs "my own words" to its standard error.
 func TestAFailureIsShrunkAndReportedWithTheLog(t *testing.T) {
 	f := try(t, "1/ranges", "forgets deletions").Failure
 	story := track.Tell(f.Story)

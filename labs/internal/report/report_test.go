@@ -27,6 +27,8 @@ func written(t *testing.T, format string) []byte {
 	return b.Bytes()
 }
 
+// The example report took 1.5 seconds and has three items: TestTimer with 10 of 10 points, a failed test, and a
+// hidden seed with 5 points.
 func TestGradescope(t *testing.T) {
 	var got struct {
 		Score         float64
@@ -50,6 +52,8 @@ func TestGradescope(t *testing.T) {
 	require.Equal(t, "after_due_date", got.Tests[2]["visibility"], "a hidden seed is not shown before the due date")
 }
 
+// The columns are lab, student, number, name, points, max, status and seconds. The rows are the headings, the three
+// items of the example report, and their sum.
 func TestCSV(t *testing.T) {
 	rows, err := csv.NewReader(bytes.NewReader(written(t, "csv"))).ReadAll()
 	require.NoError(t, err)

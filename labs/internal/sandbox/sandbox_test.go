@@ -80,6 +80,8 @@ func newKey(t *testing.T) string {
 	return key
 }
 
+// Each case gives an action that a sandboxed program attempts, its target, and a pattern for the resulting error. The
+// function newKey creates a teacher's key outside the sandbox, and returns its path.
 func TestTheFullSandbox(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
@@ -99,6 +101,7 @@ func TestTheFullSandbox(t *testing.T) {
 	})
 }
 
+// At the level User, a sandboxed program can neither read nor remove a teacher's key, a file with mode 0600.
 func TestTheUserLevelDropsPrivileges(t *testing.T) {
 	try(t, User, [][3]string{{"read", newKey(t), "permission denied"}, {"remove", newKey(t), "permission denied"}})
 }

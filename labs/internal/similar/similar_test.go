@@ -21,6 +21,7 @@ func TestWhatCountsAsShared(t *testing.T) {
 		original = "func count() " + votes
 	)
 	files := func(src string) Files { return Files{"x.go": []byte(src)} }
+	// The baseline is the starter code, plus the code that two independent solutions have in common.
 	baseline := NewBaseline(files(given), files(given+obvious+original), files(obvious))
 	reference := baseline.Read(files(given + obvious + original))
 	disguised := strings.NewReplacer("s.p", "me.p", "1", "2", "; ", " // mine\n").Replace(original)
@@ -29,9 +30,11 @@ func TestWhatCountsAsShared(t *testing.T) {
 		want      Share
 	}{
 		{"other names, numbers, comments and layout", disguised, Share{100, []string{"x.go:1-7"}}},
+		// The function's header differs, so slightly less than all of the code is shared.
 		{"a function in a variable", "var count = func() " + votes, Share{99, []string{"x.go:1-5"}}},
 		{"padding", original + strings.Repeat("\nvar _ = a.b + c.d", 100), Share{100, []string{"x.go:1-5"}}},
 		{"false line numbers", "//line y.go:70\n" + original, Share{100, []string{"x.go:2-6"}}},
+		// A tiny solution counts as fewTokens tokens long, so one shared line is only a small percentage.
 		{"little code", "func few() {" + strings.Split(votes, "\n")[1], Share{17, []string{"x.go:1-1"}}},
 		{"code that all students were given", given, Share{}},
 		{"code that any solution has", obvious, Share{}},
@@ -45,8 +48,8 @@ func TestWhatCountsAsShared(t *testing.T) {
 	require.Less(t, finished.In(barelyStarted).Percent, 20, "repeating one shared idiom does not make a copy")
 }
 
-// The scanner drops comments, and turns each variable name and string into the token "x". A "/*" inside a string
-// does not start a comment.
+// The scanner drops comments, and turns each variable name and each string into the token "x". It keeps the names of
+// fields and methods, such as ".b". A "/*" inside a string does not start a comment.
 func TestCommentsInOtherLanguagesAreIgnored(t *testing.T) {
 	tokens, _ := scanOther([]byte("a /* one */ + // two\n'/*' # three\n.b"))
 	require.Equal(t, []string{"x", "+", "x", ".b"}, tokens)

@@ -31,7 +31,7 @@ func (j scriptedJudge) Try(ctx context.Context, t Trial) (Verdict, error) {
 }
 
 // A failed check costs its own points, except that a failure of the central check costs all points and skips the
-// remaining checks.
+// remaining checks. The checks first, central and last are worth 20, 30 and 50 points.
 func TestWhatAFailureCosts(t *testing.T) {
 	grade := func(j scriptedJudge) (r report.Report) {
 		g := Grader{Judge: j}
@@ -52,6 +52,8 @@ func TestWhatAFailureCosts(t *testing.T) {
 	}
 }
 
+// A nil scriptedJudge never finishes a check. When a class is graded, that must result in an error instead of zero
+// points.
 func TestRunningOutOfTimeIsNotAGrade(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := Grader{Judge: scriptedJudge(nil), ForClass: true}
@@ -60,6 +62,7 @@ func TestRunningOutOfTimeIsNotAGrade(t *testing.T) {
 	})
 }
 
+// The submission needs third-party modules, but the teacher's module cache is empty and downloads are disabled.
 func TestAModuleThatTheTeacherLacksIsNotTheStudentsFault(t *testing.T) {
 	t.Setenv("GOMODCACHE", t.TempDir())
 	t.Setenv("GOPROXY", "off")
@@ -71,6 +74,8 @@ func TestAModuleThatTheTeacherLacksIsNotTheStudentsFault(t *testing.T) {
 	require.False(t, texts.Is(err, texts.DoesNotBuild))
 }
 
+// The map lists the stages that each package already solves. A node that imports the package gets no points for those
+// stages, but may still get points for the others.
 func TestImportingASolutionCostsOnlyTheStagesThatItSolves(t *testing.T) {
 	for path, solved := range map[string][]int{
 		"insideetcd/ch02-raft/paper":    {2, 3, 5, 6},

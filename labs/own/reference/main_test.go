@@ -29,6 +29,7 @@ func TestStages(t *testing.T) {
 	require.NoError(t, err)
 	for stage := 1; (judge.Judge{}).Checks(stage) != nil; stage++ {
 		launch := func(string) (*exec.Cmd, error) {
+			// The flag -early turns off PreVote and CheckQuorum, which students add only in stage 6.
 			return exec.Command(self, fmt.Sprint("-early=", stage < 6), "node"), nil
 		}
 

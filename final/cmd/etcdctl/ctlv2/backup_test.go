@@ -72,6 +72,7 @@ func TestABackupHasNoMembers(t *testing.T) {
 	require.Equal(t, copied, readLog(t, b.backupDir))
 }
 
+// If the v3 database is a file of zero bytes, the backup must fail with an error that says so.
 func TestABackupNamesAnEmptyDatabase(t *testing.T) {
 	dir, _ := memberDir(t)
 	require.NoError(t, os.WriteFile(filepath.Join(snapDir(dir), "db"), nil, 0o600))

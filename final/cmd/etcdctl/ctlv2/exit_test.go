@@ -12,8 +12,8 @@ import (
 	"insideetcd/ch08-client/clientv2"
 )
 
-// A cluster is unreachable only if no member responded at all. A member that responded in any way may
-// still be able to execute the command.
+// A cluster is unreachable only if every attempt failed to connect or timed out. A member that responded in any
+// way, even by closing the connection (io.EOF), may still be able to execute the command.
 func TestUnreachableMeansThatNoMemberAnswered(t *testing.T) {
 	refused := &net.OpError{Op: "dial", Err: errors.New("connection refused")}
 	cluster := func(errs ...error) error { return &clientv2.ClusterError{Errors: errs} }

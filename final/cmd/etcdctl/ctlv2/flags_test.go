@@ -7,8 +7,11 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestFlagsMayFollowArguments checks how flagsFirst reorders a command line, and which key and program
-// exec-watch then finds in it.
+// TestFlagsMayFollowArguments checks how flagsFirst reorders a command line, and which key and program exec-watch
+// then finds in it.
+//
+// As in etcdctl 3.4, a known flag moves to the front together with the next word, unless the flag contains "=". An
+// unknown flag such as -l is an argument. The arguments are then either KEY -- PROGRAM or PROGRAM KEY.
 func TestFlagsMayFollowArguments(t *testing.T) {
 	for _, row := range []struct{ typed, moved, key, program string }{
 		{"ls k", "ls k", "k", "ls"},

@@ -47,7 +47,8 @@ func member(endpoint string, cluster, id uint64, version string) *visit {
 		Header: &pb.ResponseHeader{ClusterId: cluster, MemberId: id, Revision: 7}, Version: version}}
 }
 
-// Each case is a cluster with at most one problem, which must be the only finding that is not OK.
+// Each case is a cluster with at most one problem, which must be the only finding that is not OK. The function
+// member takes an endpoint, a cluster ID, a member ID and a version, and returns a member at revision 7.
 func TestCompareMembers(t *testing.T) {
 	m1 := func() *visit { return member("m1:2379", 1, 1, "3.4.23") }
 	known := func(members ...*pb.Member) *visit {

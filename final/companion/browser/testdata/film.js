@@ -1,6 +1,6 @@
-// film takes the tour of the front door, and returns it as the text of an animated SVG file. A code
-// host runs no scripts in a picture, so the motions of motion.js are translated into CSS animations.
-// The argument is the function in still.js.
+// film clicks through the demonstration on the site's home page, and returns a recording of it as
+// the text of an animated SVG file. A code host runs no scripts in a picture, so the motions of
+// motion.js are translated into CSS animations. The argument is the function in still.js.
 //
 // The test evaluates this whole file as one expression, so it must hold nothing but this function.
 async function film(still) {

@@ -132,9 +132,9 @@ function RowName({ row, state, view, say }) {
 
 const sourceOf = (rev, state) => (rev in state.buffer ? "buffer" : "file");
 
-// motionOf returns the attributes that animate a record in a row; see motion.js. A change enters
-// the batch and is copied to the buffer, where a reader finds it until a commit moves it to the
-// file.
+// motionOf returns the attributes that animate a record in a row; see motion.js. A new record
+// enters the batch and is copied to the buffer. A commit moves it from the batch to the file. A
+// removed record that has come back moves into the file from the defragmentation's copy.
 function motionOf(row, rev, state) {
   const source = sourceOf(rev, state);
   if (row === "read") return thing(`read ${rev}`, { from: `${source} ${rev}`, turn: 2 });

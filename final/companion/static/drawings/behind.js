@@ -34,7 +34,7 @@ export function Drawing(props) {
   `;
 }
 
-// layout squeezes the compacted entries into a third of the width if there are many of them.
+// layout gives the compacted entries at most a third of the width, however many there are.
 function layout(props) {
   const { state, width, height } = props;
   const dropped = state.first - 1;

@@ -5,7 +5,8 @@
 import { html } from "../vendor/preact-htm.js";
 import { Tile, around, classes, widthOf } from "../draw.js";
 
-// Bead draws a change with its revision. An event of v2 has no revision, and is square instead.
+// Bead draws a change as a circle that holds its revision. For v2, the caller sets square, and the
+// number is the index of the event.
 export function Bead({ change, x, y, r, marked, square, children, ...attributes }) {
   const text = change.revision + (change.deleted ? "†" : "");
   const width = Math.max(2 * r, widthOf(text, 8) + (change.deleted ? 11 : 6));

@@ -47,9 +47,9 @@ export function Store({ state, i, view }) {
   `;
 }
 
-// layout gives a row to each key that has appeared so far, and a column to each revision in this
-// part of the scene. The key state.key gets extra room for the labels of its fields. While its
-// versions are shown, a phone has no room for the other keys.
+// layout gives a row to each key that has appeared so far, and a column to each revision that the
+// store will show. The key state.key gets extra room for labels such as mod_revision. If those
+// labels include the version, a phone shows only that key.
 function layout(state, keysSoFar, i, { wide, stores, surveys }) {
   const box = stores[i];
   const { changes, keys: allKeys, revisions, maxTTL } = surveys[i];
@@ -221,7 +221,8 @@ function Reach({ call, grid, view }) {
   `;
 }
 
-// Row draws the changes of one key.
+// Row draws the changes of one key as beads. A capsule surrounds the beads from each creation of
+// the key (a birth) to its deletion (a death).
 function Row(props) {
   const { row, state, store, i, grid, view } = props;
   const { key } = row[0];
@@ -255,7 +256,9 @@ function Row(props) {
   `;
 }
 
-// isMarked reports whether a change is highlighted; see board.js.
+// isMarked reports whether a change is highlighted. If the frame has marks, one of them must name
+// the change; see board.js. Otherwise, a change is highlighted if the frame has just written it, or
+// has delivered it to a read or a watch.
 function isMarked({ change, row, past, calls, view }) {
   const isCurrent = change === row.at(-1);
   const names = [idOf(change), isCurrent && `${change.key} value`];
@@ -292,8 +295,9 @@ function Change(props) {
   `;
 }
 
-// Fields labels the beads of a key: create_revision above the bead that last created the key, any
-// other revision above the last bead, and the version below each.
+// Fields labels the beads of a key with the fields in state.fields. It puts create_revision above
+// the bead that last created the key, mod_revision above the last bead, and the version below each
+// bead.
 function Fields({ row, birth, state, grid, view }) {
   const { key, fields } = state;
   const latest = row.at(-1);
@@ -344,7 +348,7 @@ function Fields({ row, birth, state, grid, view }) {
   ];
 }
 
-// Lease draws the time that a key has left as a bar at the end of its capsule.
+// Lease draws the time that a key has left as a bar at the right end of the key's row.
 function Lease({ change, grid, view }) {
   const y = grid.y(change.key);
   const fullWidth = (grid.right - grid.left) / 4;

@@ -103,7 +103,8 @@ function Client({ name, call, i, calls, view }) {
     .filter(other => other.client === i && other.request)
     .map(other => other.request);
 
-  // The screen is named after its contents, so new contents replace the old ones.
+  // The name given to motion.js includes the window's contents, so new contents are animated as if
+  // they were being typed.
   const typing = { grows: "right", turn: call.note ? 2 : 0, fleeting: true };
   const contents = call.note ?? call.holds?.map(idOf) ?? requests.length;
 
@@ -133,7 +134,8 @@ function Terminal({ requests, box, y, view }) {
   });
 }
 
-// Holdings draws the changes that a client has received. Each one comes from its bead in the store.
+// Holdings draws the changes that a client has received. Each one moves in from its bead in the
+// store, unless the client has missed it.
 function Holdings({ call, box, y, view }) {
   const r = view.wide ? 13 : 10;
   const labels = call.holds.map(change => {

@@ -97,7 +97,8 @@ function InnerPage({ page, x, level, step, view, say }) {
   return html`<${Tile} outline="marked" ...${box} ...${{ text, motion }} />`;
 }
 
-// Branch draws a branch of the lower level, and the block of its leaves.
+// Branch draws a branch page that is directly above the leaves, and its leaves as a block of
+// squares.
 function Branch({ branch, i, step, view, say }) {
   const { leafRows, leafPitch, leavesY, boxHeight } = view;
   const x = view.branchX(i);
@@ -130,7 +131,8 @@ function Branch({ branch, i, step, view, say }) {
   `;
 }
 
-// Cost draws the bar of frame i once it has been reached. The darker part stands for the leaves.
+// Cost draws a bar for the number of pages written in frame i. The darker part stands for the
+// leaves. A frame that has not been reached yet shows only its name.
 function Cost({ frame, i, step, view, say, go }) {
   const { written, root } = frame.state;
   const leaves = sum(leavesOf(root).map(leaf => leaf.writes ?? 0));

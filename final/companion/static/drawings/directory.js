@@ -65,7 +65,8 @@ function rowsOf(state) {
   return [...segments, ...filesIn(state, "snap"), ...filesIn(state, "/")];
 }
 
-// logOf parses an outcome such as "snapshot 2 [3/t1 4/t1], db at 4". It returns null for any other.
+// logOf parses what a restart has found, such as "snapshot 2 [3/t1 4/t1], db at 4". It returns null
+// if the text has another form, as an error message does.
 function logOf(text) {
   const match = text.match(/^(?:snapshot (\d+) )?\[(.*)\](?:, db at (\d+))?$/);
   if (!match) return null;
@@ -168,7 +169,8 @@ function Box(props) {
   `;
 }
 
-// Bar draws a Box. If the label does not fit inside, it goes next to the box.
+// Bar draws a Box with the first label that fits either inside the box or to its right. If none
+// fits, the last label goes to the left of the box.
 function Bar({ labels, view, ...box }) {
   const { x, y = 0, width } = box;
   const height = view.boxHeight;
@@ -228,8 +230,8 @@ function Diamond({ x, y, look, isMarked, motion }) {
   `;
 }
 
-// Directories draws each directory next to its first file. On a phone it goes above the files,
-// unless the axis is there.
+// Directories draws each directory's name next to its first file. A phone shows the name above the
+// files instead, or omits it if the axis takes up that space.
 function Directories({ state, view, mark, say }) {
   const { wide, rows } = view;
   const log = state.files.find(file => file.path.startsWith("wal"));
@@ -266,7 +268,7 @@ function Name({ file, mark, ...box }) {
   />`;
 }
 
-// File draws one row.
+// File draws the row of one file: its name, a padlock if it is locked, and its contents.
 function File(props) {
   const { file, row, view, mark } = props;
   const { nameX: x, nameWidth: width, boxHeight: height } = view;
@@ -288,7 +290,8 @@ function File(props) {
   `;
 }
 
-// placeRecords returns the records of a segment that are drawn, with their extents.
+// placeRecords returns the records of a segment, each with its x and width. If the rows share an
+// axis of log indexes, records without an index are left out.
 function placeRecords(file, view) {
   const records = recordsOf(file).map((text, position) => ({
     text,
@@ -316,8 +319,8 @@ function placeRecords(file, view) {
   }));
 }
 
-// Segment draws the records of a WAL file and its unused space. New records come from the call that
-// writes them.
+// Segment draws the records of a WAL file and its unused space. A new record moves in from the
+// handle, which shows the call to the disk that writes the record.
 function Segment({ file, row, state, view, mark, say }) {
   const height = view.boxHeight;
   const records = placeRecords(file, view);
@@ -427,8 +430,8 @@ function Result({ state, view, say }) {
   `;
 }
 
-// RecoveredLog draws the snapshot and the entries that were read, each of which comes from its
-// file. If something was lost, it also draws the hole.
+// RecoveredLog draws the snapshot and the entries that were read, each of which moves down from its
+// file. If wrong is set, it also flags the indexes that are in the files but were not recovered.
 function RecoveredLog({ log, wrong, y, view, say }) {
   const { snapshot, database, entries } = log;
   const row = { y, height: view.boxHeight };

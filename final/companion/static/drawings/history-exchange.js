@@ -10,7 +10,8 @@ import { Bead, Tag, tagSize } from "./board-parts.js";
 const letterWidth = 7.8;
 const latestOf = state => Number(Object.keys(state.changes).at(-1));
 
-// Exchanges draws the calls so far, and the code of those to come. A phone shows only the current one.
+// Exchanges draws a row for each call to the v2 client. Every row shows the Go code of its call,
+// and the calls made so far also show their HTTP requests. A phone shows only the current call.
 export function Exchanges({ states, step, view, mark }) {
   const calls = states.filter(state => state.exchange);
 
@@ -33,8 +34,8 @@ export function Exchanges({ states, step, view, mark }) {
   });
 }
 
-// layout places the pieces of a call and of its request. On a phone, the call has several lines,
-// and the arrow runs above them.
+// layout places the Go code of call i, the parts of its HTTP request, and the request's arrow. On a
+// phone, the code takes several lines, and the arrow runs above them.
 function layout(state, i, count, view) {
   const { code, parts } = state.exchange;
   const rowHeight = (view.height - view.top) / count;
@@ -59,7 +60,8 @@ function layout(state, i, count, view) {
   };
 }
 
-// Request draws an HTTP request and its result. Each part comes out of the code that it stands for.
+// Request draws an HTTP request and its result. Each part of the request moves in from the piece of
+// Go code that produced it.
 function Request({ state, i, row, wrote, view, mark }) {
   const { sources, result, failed } = state.exchange;
   const { x, y } = row.end;

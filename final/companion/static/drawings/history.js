@@ -48,8 +48,9 @@ export function Drawing({ state, states, step, width, height, mark, say }) {
   `;
 }
 
-// layout takes the last state of this part of the scene. It gives a column to each revision, starting
-// with the one at which the first watch was created, and a row to each band.
+// layout gives a column to each revision, starting with the one at which the first watch was
+// created. Each watch request, or band, gets a row. The argument last is the final state in this
+// part of the scene.
 function layout(last, width, height) {
   const { changes, bands } = last;
   const wide = width >= 600;
@@ -73,7 +74,8 @@ function layout(last, width, height) {
   };
 }
 
-// History draws the changes. Whatever has been compacted is hatched, all the way down through the bands.
+// History draws the store's changes along an axis. The compacted revisions are hatched, and so are
+// their columns in the rows of the watches below.
 function History({ state, view, mark, say }) {
   const { axisY: y, r, left } = view;
 

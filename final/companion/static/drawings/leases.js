@@ -152,7 +152,8 @@ function RowName({ row, note, rule, view, say }) {
   />`;
 }
 
-// Bar draws a period of time in a row. Its text is right-aligned, inset pixels before its end.
+// Bar draws a period of time in a row. Its text is right-aligned, and inset is the distance from
+// the text to the right end of the bar.
 function Bar({ row, from, to, text, inMemory, markedRow, view, children, inset = view.textInset }) {
   const width = view.x(to) - view.x(from);
   const height = view.barHeight;
@@ -343,7 +344,8 @@ function KeyRow({ state, past, markedRow, view }) {
   `;
 }
 
-// Fault outlines a period in red. A broken promise to the client also gets a line down to S2.
+// Fault outlines a period in red. In the client's row, this is time that the client was promised
+// but S2 does not grant, so a line leads down to where the lease ends on S2.
 function Fault({ fault, view }) {
   const x = view.x(fault.from);
   const y = view.y[fault.row];

@@ -56,16 +56,19 @@ const zerosDrawn = 28; // The number of bytes to draw after the last record, exc
 const sectorBytes = 512;
 const headerRecords = 3; // Every log begins with these. A phone omits them unless there is damage.
 
-// The lanes of a Save, from top to bottom.
+// lanes lists the places that hold a record during WAL.Save, from top to bottom. The note says
+// where the data is, and next is the system call that moves it to the lane below.
 const lanes = [
   { name: "buffer", note: "process", next: "write" },
   { name: "written", note: "cache", next: "fdatasync" },
   { name: "synced", note: "disk" },
 ];
 
-// Entries are written as "3/t1", which means index 3 and term 1. A record takes the color of the
-// last term in its text.
+// holdsEntries reports whether a record's text names an entry, such as "3/t1" for index 3 and term
+// 1.
 const holdsEntries = record => record.text.includes("/");
+
+// hueOf returns the color of the last term in a record's text.
 const hueOf = text => hue(Number(text.split("/t").slice(1).at(-1)));
 
 const splitBytes = hex => hex.match(/../g);
@@ -208,7 +211,8 @@ function Chain({ last, view }) {
   });
 }
 
-// SaveLanes draws the three places that a record passes, and the calls that lead from one to the next.
+// SaveLanes draws a lane each for the process's buffer, the page cache and the disk, and the system
+// calls that move a record from one lane to the next.
 function SaveLanes({ view, say }) {
   const { wide, left, recordHeight } = view;
 
@@ -376,8 +380,8 @@ function Break({ x, height }) {
   return [0, height].map(y => html`<path class="drawn" d="M${x - 5} ${y + 4}l4 -8m2 8l4 -8" />`);
 }
 
-// fieldsOf returns the fields of a record as it was saved. Each has a range of positions in the
-// result of listedBytes, which is shorter than the record by the number of bytes in omitted.
+// fieldsOf returns the fields of a record as it was saved. Their from and to are positions in the
+// result of listedBytes. That list shortens a long record, and omitted says by how many bytes.
 function fieldsOf(record, omitted) {
   const lengthEnd = 8;
   const [typeEnd, checksumEnd, dataEnd] = record.ends;
@@ -559,8 +563,8 @@ function Restarts({ state, view, say }) {
   `;
 }
 
-// RestartLine draws a label, followed at indent by the entries and the HardState that were
-// recovered. If indent is 0, they go on a second line.
+// RestartLine draws a label, and then the entries and the HardState that were recovered. The
+// entries start indent pixels to the right of x, or on a second line if indent is 0.
 function RestartLine({ x, y, label, indent, restart, view, say }) {
   const { verdict, entries = [], state: hardState, lost } = restart;
   if (verdict === "refuses") {

@@ -166,7 +166,7 @@ function Fence({ voters, view }) {
   `;
 }
 
-// Member draws a node with the leader's link to it, and its record below.
+// Member draws a node, the leader's link to it, and below it a card with its record in RaftCluster.
 function Member({ name, x, state, view }) {
   const { nodeY: y, r, wide, say } = view;
   const { address, role, listed } = state.members[name];

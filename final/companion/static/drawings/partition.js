@@ -80,7 +80,8 @@ function layout(width, height) {
   };
 }
 
-// Links draws the connections between the members, and the wall that cuts two of them.
+// Links draws the connections between the members. During the partition, a wall cuts both
+// connections of the last member.
 function Links({ state, view }) {
   const [first, second, lonely] = view.members;
   const x = view.wallX;

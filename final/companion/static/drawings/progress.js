@@ -140,7 +140,7 @@ function layout(state, states, marks, width, height) {
 // ---------- The ring ----------
 
 // parseMessage turns a line such as "S1 → S2 MsgApp Term:2" into a RingMessage (see ring.js). The
-// caller adds the field "at".
+// caller adds the field "at", which says how far the message has traveled.
 function parseMessage(line, rows, marked, say) {
   const header = headerOf(line, rows);
   const { load, look } = loadOf(line, header.type, marked, say);
@@ -175,14 +175,15 @@ function loadOf(line, type, marked, say) {
 }
 
 // messagesOf chooses the messages to draw. Each direction of a link shows its oldest waiting
-// message, and a second one if that is marked or the scene is about Progress. A message that has
-// arrived or was lost stays if it is marked, if it is a rejection, or if the link is idle.
+// message. It also shows a second message if that message is marked, or if the scene is about
+// Progress. A message that has arrived or was lost stays if it is marked, if it is a rejection, or
+// if the link is idle.
 function messagesOf({ state, previous, marks, say }) {
   const { rows, waiting = [], arrived = [], lost = [] } = state;
   const messages = [];
   const countOn = (from, to) => messages.filter(m => m.from === from && m.to === to).length;
   const wasWaiting = line => previous?.waiting?.includes(line);
-  const positions = [0.78, 0.48];
+  const positions = [0.78, 0.48]; // How far along the link the first and second messages are.
 
   for (const line of new Set(waiting)) {
     const marked = marks.has("waiting") && !wasWaiting(line);
@@ -201,7 +202,7 @@ function messagesOf({ state, previous, marks, say }) {
     if (stays) messages.push({ ...message, ...fate, marked, ended: true });
   }
 
-  // Where two loads would overlap, the ring draws the first.
+  // Where two labels would overlap, the ring draws only the first, so marked messages go first.
   return messages.sort((a, b) => b.marked - a.marked);
 }
 

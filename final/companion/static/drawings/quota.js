@@ -77,8 +77,8 @@ function Lane({ y, commands, view }) {
   `;
 }
 
-// Barrier draws the barrier of an alarm. If a planted bug makes it stop a request that it should
-// let through, it extends to the lane of that request.
+// Barrier draws a bar that drops across the lanes of the requests that an alarm blocks. If a
+// planted bug makes the alarm refuse another request too, the bar extends to that request's lane.
 function Barrier({ barrier, x, lane, state, view }) {
   const isDown = state[barrier.alarm];
   const lanes = Math.max(barrier.lanes, state.result === barrier.refusal ? lane + 1 : 0);
@@ -103,7 +103,8 @@ function Barrier({ barrier, x, lane, state, view }) {
   `;
 }
 
-// Command draws the command at the point where it has stopped.
+// Command draws the current request's command in its lane, in front of the barrier that has refused
+// the request, or else in front of the file.
 function Command({ state, stop, view }) {
   const box = { ...boxAt(0, stop.y, commandOf(state)), height: 22 };
   box.x = stop.x - box.width / 2 - 2;

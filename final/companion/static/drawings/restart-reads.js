@@ -60,8 +60,8 @@ function layout(props) {
   return { ...stage, log, band, pitch, after, values, reads: [...reads.values()] };
 }
 
-// Entry draws a put as a box, and any other entry as a thin tick. The last entry also gets a box
-// while the text highlights that the member has become ready.
+// Entry draws a put as a box, and any other entry as a thin tick. Under the mark "ready", the last
+// entry is a highlighted box too, to show where the member becomes ready.
 function Entry({ entry, state, view }) {
   const glow = entry === state.entries.at(-1) && view.glow("ready");
   const box = { ...view.log, x: view.after(entry.index - 0.5), width: 8, text: "" };

@@ -176,7 +176,8 @@ function Compacted({ revision, view }) {
   `;
 }
 
-// Watch draws where the watch resumes, and what becomes of it.
+// Watch draws the revision at which the watch resumes in the restored cluster. It adds a notice if
+// the watch is canceled, and flags any puts that the watch misses.
 function Watch({ watch, missed, view }) {
   const { rows, r, say } = view;
   const x = view.revisionX(watch.from);

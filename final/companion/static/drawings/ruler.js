@@ -452,7 +452,8 @@ function Candidates({ state, view, say }) {
   });
 }
 
-// titleOf returns the name of part i, preceded by its number or, once it is done, a check mark.
+// titleOf returns the title of part i of the Ready. The title starts with the part's number, or
+// with a check mark once the part is done.
 function titleOf(i, state, say) {
   const { name } = state.ready[i];
   const prefix = i < state.done ? "✓" : i + 1;
@@ -576,7 +577,7 @@ function Message({ name, value, width, isDone }) {
   const cardWidth = widthOf(type, 7.8) + 8;
   const tip = width - widthOf(receivers) - 6;
   const x = isDone ? Math.max(0, tip - cardWidth - 14) : 0;
-  const y = type === "MsgVoteResp" && !verdict ? 40 : 17; // That card would cover its arrow.
+  const y = type === "MsgVoteResp" && !verdict ? 40 : 17; // This arrow goes below its wide card.
   return html`
     <g class="t0">
       <path class=${isDone ? "message" : "ahead"} d="M0 ${y}H${tip}" />

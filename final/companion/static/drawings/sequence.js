@@ -197,9 +197,10 @@ function Lane({ party, lane, state, now, view }) {
   `;
 }
 
-// ThickLanes thickens the lanes that call i lists in its field "thick", within that call's column.
-// The thick line begins at the call's arrow. If the lane was already thick in the previous column,
-// the two lines overlap slightly instead, so that no seam shows.
+// ThickLanes thickens the lanes in calls[i].thick within that call's column. Each party has a
+// legend that says what its thick lane means. The thick line begins at the call's arrow. If the
+// lane was already thick in the previous column, the two lines overlap slightly instead, so that no
+// seam shows.
 function ThickLanes({ calls, i, view }) {
   return calls[i].thick?.map(lane => {
     const continues = calls[i - 1]?.thick?.includes(lane);
@@ -314,7 +315,8 @@ const boxSizes = {
   phone: { height: 22, gap: 5, padding: 8, beadWidth: 22 },
 };
 
-// Row draws a row of boxes. If they do not all fit, it omits the first ones.
+// Row draws one of the rows below the lanes, with a box for each thing that a party currently
+// holds. If the boxes do not all fit, it omits the first ones.
 function Row({ row, y, source, view, mark, say }) {
   const size = view.wide ? boxSizes.wide : boxSizes.phone;
   const boxWidth = box =>

@@ -94,7 +94,8 @@ function Heartbeats({ state, view }) {
 function Wait({ state, view }) {
   const { rows, tickX, waitY, say } = view;
   const left = tickX(view.begin);
-  const right = tickX(state.leads ? view.end : view.total); // The last stall outlasts the election.
+  // If the leader is replaced, its stall continues past the election.
+  const right = tickX(state.leads ? view.end : view.total);
   const bar = { x: (left + right) / 2, width: right - left, height: view.wide ? 28 : 18 };
   const work = say(state.stalled, state.millis ?? `> ${state.electionTicks * state.heartbeat}`);
 
@@ -145,7 +146,8 @@ function Timer({ state, view }) {
   `;
 }
 
-// Warning draws the line in the log of m1, which comes from the loop that had to wait.
+// Warning draws the warning that m1 has logged. The box moves in from the row of the loop that had
+// to wait.
 function Warning({ text, view }) {
   const box = boxAt(0, 14, view.say("logs", text));
   box.x = view.width - box.width / 2 - 1;

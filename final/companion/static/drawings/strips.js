@@ -27,8 +27,9 @@ export function Drawing({ states, step, width, height, say, go }) {
   `;
 }
 
-// layout puts the texts on either side of the strip, or above it on a phone. Positions within a row
-// are relative to the top of that row.
+// layout gives each frame a row, with a strip that stands for the file. The row's label and note go
+// on either side of the strip, or above it on a phone. Positions within a row are relative to the
+// top of that row.
 function layout(states, width, height) {
   const wide = width >= 600;
   const top = wide ? 34 : 24;
@@ -59,7 +60,8 @@ function Legend({ x, look, text }) {
   `;
 }
 
-// Row draws frame i. A frame that has not been reached yet shows only its label.
+// Row draws the label of frame i and, once that frame has been reached, the strip of the file's
+// pages.
 function Row({ strip, i, step, view, go }) {
   const isReached = i <= step;
   const background = i === step ? "marked" : "reach";

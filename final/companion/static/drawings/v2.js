@@ -357,7 +357,7 @@ function Node({ node, box, store, spots, view, say }) {
   `;
 }
 
-// secondsShown is the length of a time axis.
+// secondsShown is the length of the time axes on which keys expire, here and in v2log.js.
 export const secondsShown = 8;
 
 // Lifetime draws a time axis next to a node, with a bar up to its expiry, and the store's clock.
@@ -384,7 +384,8 @@ export function Clock({ store, x, y, say }) {
   `;
 }
 
-// Watcher draws a capsule, which holds the events just received. It is hatched once it is closed.
+// Watcher draws a watcher as a capsule that holds the events that it has just received. A closed
+// watcher is hatched.
 function Watcher({ watcher, box, spots, view, say }) {
   const { name, got, closed } = watcher;
   const traits = [
@@ -424,8 +425,9 @@ function Delivery({ watcher, box, view, say }) {
 
 const ellipsisWidth = 18;
 
-// layoutSlots returns the slots to draw, in ring order, each with its x and width. It drops the
-// least important slots until the remaining ones are wide enough to read.
+// layoutSlots returns the slots to draw, in ring order, each with its x and width. The caller lists
+// the most important slots first. Slots are dropped from the end of that list until the remaining
+// ones are wide enough to read.
 function layoutSlots(slots, room, wide) {
   const emptyWidth = wide ? 58 : 36;
   const shown = slots.toSorted((a, b) => a.slot - b.slot);

@@ -46,7 +46,8 @@ function layout(width) {
   };
 }
 
-// Entry draws a log entry, with its verb above its first path or time.
+// Entry draws a log entry on two lines: the verb of its request, and the first word after it that
+// contains a digit, which is a path or a time.
 function Entry({ request, view, ...tag }) {
   const [verb, ...words] = request.split(" ");
   const text = `${verb}\n${words.find(word => /\d/.test(word))}`;
@@ -207,8 +208,10 @@ function Lock({ state, states, past, height, mark, view, say }) {
   ];
 }
 
-// Lane draws three things on a member's time axis: a bar for its copy of the first lock, which ends
-// at the lock's expiry; the time in the last SYNC entry that it has applied; and its own clock.
+// Lane draws three things on a member's time axis: a bar for its copy of client A's lock
+// (firstLock), which ends at the lock's expiry; the time in the last SYNC entry that it has
+// applied; and its own clock. A tag past the axis shows whether client B was refused or got the
+// lock.
 function Lane({ store, log, firstLock, y, mark, view, say }) {
   const { name, clock } = store;
   const [file] = filesOf(store);

@@ -183,7 +183,9 @@ function GroupRow({ group, view, say }) {
   `;
 }
 
-// RevisionHandle stops at the first frame of each revision of the store that is being shown.
+// RevisionHandle draws a handle that the reader can drag to the first frame of any revision. The
+// demo uses two stores, which the field "follower" tells apart. Only the current store's frames
+// count.
 function RevisionHandle({ state, states, step, view, say, go }) {
   const stops = states.flatMap((other, i) => {
     const isNewRev = other.rev !== states[i - 1]?.rev;
@@ -196,7 +198,8 @@ function RevisionHandle({ state, states, step, view, say, go }) {
   return html`<${Handle} ...${place} width=${view.width} ...${{ label, stops, step, go }} />`;
 }
 
-// Watchers draws the circles. Those that would be in the same place are drawn side by side.
+// Watchers draws a circle for each watcher, in the row of its group and at the next revision that
+// it needs. Circles that would be in the same place are drawn side by side.
 function Watchers({ state, watchers, earlier, mark, view, say }) {
   const active = watchers.filter(watcher => watcher.state !== "gone");
   const r = view.watcherRadius;

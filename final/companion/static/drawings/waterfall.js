@@ -59,7 +59,8 @@ const goroutines = {
   database: "backend",
 };
 
-// At these steps the entry becomes more durable, so they are drawn like entries in a log.
+// entryLooks maps each step that makes the request's log entry more durable to a CSS class, so that
+// the step's box looks like an entry in a log.
 const entryLooks = { appended: "memory", saved: "disk", committed: "committed" };
 
 // waitLabels labels the bar that shows a caller waiting after one of these steps. The word is a key
@@ -257,8 +258,8 @@ function Data({ marks, state: { hops, at }, view, say }) {
   `;
 }
 
-// Wait draws a bar from hop i of a caller to its next hop, or to the handle if the caller is still
-// waiting.
+// Wait draws a bar for the time that the client or the server's call waits after hop i. The bar
+// reaches to the next hop in the same row, or to the current hop if the wait is not over yet.
 function Wait({ i, state: { request, hops, at }, view, say }) {
   const { row, step } = hops[i];
   if (row !== "client" && row !== "call") return null;

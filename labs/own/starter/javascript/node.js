@@ -4,7 +4,8 @@
 // so give its fields a default, as in `r.value ?? ""`. The contents of files are Buffers.
 "use strict";
 
-// All I/O is synchronous, because loading the streams of Node.js would slow down every start.
+// All I/O is synchronous, because loading Node.js's stream modules would make this program slower
+// to start.
 const fs = require("fs");
 const util = require("util");
 

@@ -15,7 +15,8 @@ export function Burst(props) {
   );
 }
 
-// layoutBurst divides the height among the bursts so far, and returns the positions in one row.
+// layoutBurst returns the positions within the given row. Each frame so far has sent one burst of
+// messages, and gets a row of equal height.
 function layoutBurst({ history, width, height, wide }, row) {
   const rowHeight = height / history.length;
   const margin = rowHeight * (wide ? 0.04 : 0);

@@ -225,7 +225,8 @@ function Panic({ state, view, width, height, say }) {
   `;
 }
 
-// Streams draws each accepted request's response as a pipe from the writer back to the sender.
+// Streams draws the response to each accepted request as a pipe, which leads from the handler back
+// to the member that made the request. Only the current frame's pipe is open.
 function Streams({ state, history, messages, view, height, wide, say }) {
   const accepted = history.filter(earlier => !isRefused(earlier));
   const left = view.sender.x;

@@ -136,7 +136,8 @@ function Request({ request, i, requests, opened, view, isMarked }) {
   `;
 }
 
-// Write draws a link heartbeat, which gets only as far as the cut if there is one.
+// Write draws a link heartbeat as an arrow from the stream's writer to its reader. The connection
+// is cut at the time cutAt, so later arrows end halfway.
 function Write({ seconds, cutAt, view }) {
   const x = view.x(seconds);
   const isLost = seconds > cutAt;

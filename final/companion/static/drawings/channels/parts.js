@@ -36,8 +36,8 @@ export function Chip({ name, route, text, look = "value", marked, turn }) {
   return html`<${Tile} rx="4" ...${style} ...${box} ...${{ text, motion }} />`;
 }
 
-// Message draws the first message of a batch as a chip. It is red if the message is lost, or if a
-// planted bug makes it cause damage.
+// Message draws a message as a chip. If message describes a batch of similar messages, the chip
+// shows the first. The chip is red if the message is lost, or if a planted bug makes it harmful.
 export function Message({ message, wide, harmful, ...chip }) {
   const { id, type, entry, term, fate } = message;
   const kind = wide ? type : type.replace("Msg", "");

@@ -109,7 +109,8 @@ function Traffic(props) {
     const route = [...start, point(endX[message.fate], y + 23 * i)];
     const harmful = isHarmful(message);
 
-    // Each choice of cuts is a separate run, so its messages are not those of the previous frame.
+    // If the reader can cut channels, each frame is a separate run. The name then includes the
+    // step, so that motion.js does not match the message with one in the previous frame.
     const name = `message ${message.id} ${state.details ? step : ""}`;
     return html`<g data-fate=${message.fate}>
       <${Message} turn=${1} ...${{ name, message, route, harmful, wide }} />
@@ -132,7 +133,7 @@ function Traffic(props) {
   `;
 }
 
-// Queue draws a few slots that stand for the whole queue, and gives its real length in words.
+// Queue draws a few slots that stand for the whole queue, and a label with its real length.
 function Queue({ channel, length, term, y, view, wide, say }) {
   const { left, right } = view.queue;
   const pitch = (right - left) / channels[0].slots;

@@ -9,7 +9,8 @@ export const roleNames = {
   learner: "Learner",
 };
 
-// headerOf parses the line of a message. The sender and the receiver become positions in rows.
+// headerOf parses a message such as "S1 → S2 MsgApp Term:2". The sender and the receiver become
+// positions in rows.
 export function headerOf(line, rows) {
   const [sender, , receiver, type] = line.split(" ");
   const [from, to] = [sender, receiver].map(name => rows.findIndex(row => row.name === name));

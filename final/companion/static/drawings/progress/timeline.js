@@ -163,7 +163,8 @@ function Ticks({ past, view }) {
   });
 }
 
-// routeOf returns the ends of a message's arrow. Unless it has arrived, it stops short of the lane.
+// routeOf returns the ends of a message's arrow. Unless the message has arrived, the arrow stops
+// short of the receiver's lane.
 function routeOf({ from, to, sent, ended, fate }, view) {
   const edge = 16 * Math.sign(to - from);
   const start = point(view.x(sent), view.y(from) + edge);
@@ -238,7 +239,8 @@ function labelOf({ line, type, term, reply }, say) {
   return type.replace("Msg", "") + (term ? ` t${term}` : "");
 }
 
-// Reads draws the latest reads above the lanes. A line ties each end of a bar to the read's node.
+// Reads draws each of the latest reads as a bar above the lanes, for as long as the read waits.
+// Lines tie both ends of the bar to the lane of the node that serves the read.
 function Reads(props) {
   const { past, step, view, marks, say } = props;
   const names = new Set(past.flatMap(state => state.rows.flatMap(row => row.reads ?? [])));
