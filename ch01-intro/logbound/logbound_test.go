@@ -51,17 +51,17 @@ func TestAnIncidentIsLoggedAtItsStartAndEnd(t *testing.T) {
 				}
 			}
 			_, _, over := s.Ended()
-			require.False(t, over, "an incident is logged twice: it is not over yet")
+			require.False(t, over, "an incident is logged twice, but its end must not be logged before it is over")
 			time.Sleep(time.Second)
 		}
-		require.Equal(t, 1, logged, "an incident is logged twice: when it begins")
+		require.Equal(t, 1, logged, "an incident is logged twice, and the first time must be when it begins")
 		time.Sleep(quietTime)
 		count, lasted, over := s.Ended()
 		require.True(t, over)
 		require.Equal(t, 60_000, count)
 		require.Equal(t, 59*time.Second, lasted)
 		_, _, over = s.Ended()
-		require.False(t, over, "an incident is logged twice: it was over before")
+		require.False(t, over, "an incident is logged twice, so its end must not be logged again")
 		require.True(t, s.Occurred(), "the next failure is the first of a new incident")
 	})
 }

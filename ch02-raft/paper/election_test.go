@@ -247,7 +247,7 @@ func TestACandidateFollowsTheLeaderOfItsTerm(t *testing.T) {
 
 // A leader must step down when it learns of a higher term, whether from a request or from a reply. The checks
 // allow for a candidate of term 5, because TimeoutNow also makes the server start an election.
-func TestAHigherTermMakesEveryRoleAFollower(t *testing.T) {
+func TestAHigherTermMakesALeaderStepDown(t *testing.T) {
 	for _, body := range []Body{
 		&RequestVote{}, &RequestVoteReply{}, &AppendEntries{}, &AppendEntriesReply{},
 		&InstallSnapshotReply{}, &PreVoteReply{}, &ReadIndexReply{}, &TimeoutNow{},

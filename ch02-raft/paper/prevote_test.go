@@ -23,7 +23,7 @@ func TestPreVoteKeepsARejoiningServerFromDisrupting(t *testing.T) {
 		c.Heal()
 		c.Tick(60)
 		require.Equal(t, preVote, c.servers[1].currentTerm == 1 && c.OneLeader() == 1,
-			"with PreVote %v: is the leader disturbed? (dissertation §9.6)", preVote)
+			"PreVote is %v, and only PreVote keeps the leader undisturbed (dissertation §9.6)", preVote)
 	}
 }
 

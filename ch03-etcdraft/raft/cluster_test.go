@@ -300,7 +300,7 @@ func TestJointChangeReplacesTwoOfThree(t *testing.T) {
 
 // A leader that has removed itself stays the leader, unless StepDownOnRemoval is set. In both cases it
 // refuses new proposals.
-func TestARemovedLeaderLeadsUntilItIsReplaced(t *testing.T) {
+func TestARemovedLeaderRefusesProposals(t *testing.T) {
 	for _, stepDown := range []bool{false, true} {
 		c := newTestCluster(t, 3, func(c *Config) { c.StepDownOnRemoval = stepDown })
 		c.elect(1)

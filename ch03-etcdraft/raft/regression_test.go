@@ -304,11 +304,11 @@ func TestRegression_R10_UncommittedSizeIsLimited(t *testing.T) {
 func TestRegression_R10_RefusedProposalChangesNothing(t *testing.T) {
 	m := startMember(t, func(c *Config) { c.MaxUncommittedEntriesSize = 10 })
 	m.propose("1234567890")
-	before := *m.rn.raft
+	pendingConfIndex, lastIndex := m.rn.raft.pendingConfIndex, m.rn.raft.raftLog.lastIndex()
 	err := m.rn.ProposeConfChange(pb.ConfChange{Type: pb.ConfChangeAddLearnerNode, NodeID: 2})
 	require.ErrorIs(t, err, ErrProposalDropped)
-	require.Equal(t, before.pendingConfIndex, m.rn.raft.pendingConfIndex)
-	require.Equal(t, before.raftLog.lastIndex(), m.rn.raft.raftLog.lastIndex())
+	require.Equal(t, pendingConfIndex, m.rn.raft.pendingConfIndex)
+	require.Equal(t, lastIndex, m.rn.raft.raftLog.lastIndex())
 }
 
 // Regression R8: an entry was marked as stored although another entry had replaced it.

@@ -208,7 +208,7 @@ func TestASnapshotIsNotHeldInMemory(t *testing.T) {
 	extra := int64(most) - int64(before.HeapAlloc)
 	t.Logf("%d MiB in %v, at most %.1f MiB of extra memory", *snapshotMiB,
 		time.Since(start).Round(time.Millisecond), float64(extra)/(1<<20))
-	require.Less(t, extra, int64(64<<20), "memory while a snapshot is streamed is bounded")
+	require.Less(t, extra, int64(32<<20), "streaming a snapshot must take much less memory than its size")
 }
 
 var compareTCP = flag.Bool("rafthttp.tcp", false, "compare a stream with a bare TCP connection")
@@ -218,7 +218,7 @@ var compareTCP = flag.Bool("rafthttp.tcp", false, "compare a stream with a bare 
 // than they affect the throughput. It takes half a minute, so it runs only with its flag.
 func TestStreamKeepsUpWithTCP(t *testing.T) {
 	if !*compareTCP {
-		t.Log("-rafthttp.tcp runs it")
+		t.Log("nothing was measured; run this test with -rafthttp.tcp")
 		return
 	}
 	type cost struct{ throughput, cpu float64 } // MiB/s, µs

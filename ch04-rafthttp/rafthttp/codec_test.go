@@ -183,7 +183,7 @@ func binaryWord(n uint64) []byte {
 
 // An empty entry takes only 8 bytes in the stream, but entryWeight bytes in memory. The decoder must count the
 // larger size toward MaxMessageBytes. This append has about eight million empty entries, one more than fit.
-func TestAMillionEmptyEntriesAreRejected(t *testing.T) {
+func TestMillionsOfEmptyEntriesAreRejected(t *testing.T) {
 	testenv.Long(t)
 	most := uint64(MaxMessageBytes/entryWeight) + 1
 	r := io.MultiReader(strings.NewReader("\x01"), bytes.NewReader(binaryWord(most)),

@@ -9,7 +9,6 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"errors"
-	"flag"
 	"fmt"
 	"io"
 	"maps"
@@ -344,8 +343,6 @@ func TestDebiansEtcdRespondsToProbes(t *testing.T) {
 	require.Equal(t, ours.ContentType, got.ContentType)
 }
 
-var catchUp = flag.Bool("rafthttp.catchup", false, "let Debian's etcd send a snapshot: some 5,000 writes before")
-
 // received is a SnapshotStore that keeps the last database in memory.
 type received struct {
 	mu    sync.Mutex
@@ -368,10 +365,7 @@ func (s *received) SaveDBFrom(r io.Reader, index uint64) (int64, error) {
 // its snapshot and database, and then the entries after it. Then our member leads, and sends this
 // snapshot to one of Debian's members that has lost its disk.
 func TestDebiansEtcdSendsAndReceivesASnapshot(t *testing.T) {
-	if !*catchUp {
-		t.Log("-rafthttp.catchup runs it: it takes a while")
-		return
-	}
+	testenv.Long(t)
 	store := &received{}
 	d := startWithDebian(t, mix{theirs: 2, store: store, wait: true, flags: []string{"--snapshot-count", "10"}})
 	d.awaitReady()

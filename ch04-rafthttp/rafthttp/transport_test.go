@@ -120,7 +120,7 @@ func TestStreamsReconnectAfterACutLinkHeals(t *testing.T) {
 		}
 		time.Sleep(20 * time.Second)
 		unreachable, _ := a.reports(b.id)
-		require.GreaterOrEqual(t, unreachable, 3, "unreachable is told for lost messages")
+		require.GreaterOrEqual(t, unreachable, 3, "ReportUnreachable must be called if messages are lost")
 
 		n.Heal(a.host(), b.host())
 		time.Sleep(5 * time.Second)
@@ -146,7 +146,7 @@ func TestAPeerThatStartsLaterIsReachedByPipelineThenByStream(t *testing.T) {
 		a.send(b, pb.Message{Type: pb.MsgVote, Term: 1})
 		synctest.Wait()
 		unreachable, _ := a.reports(b.id)
-		require.Equal(t, 1, unreachable, "unreachable is told: there is no listener")
+		require.Equal(t, 1, unreachable, "ReportUnreachable must be called if there is no listener")
 
 		b.serve()
 		a.send(b, pb.Message{Type: pb.MsgVote, Term: 2})
@@ -259,7 +259,7 @@ func TestAPeerThatNeverReadsIsDisconnected(t *testing.T) {
 		require.NotContains(t, traced, ChannelPipeline,
 			"a full stream is not bypassed: messages would overtake each other")
 		unreachable, _ := a.reports(0xdead)
-		require.Positive(t, unreachable, "unreachable is told for messages that do not fit")
+		require.Positive(t, unreachable, "ReportUnreachable must be called if messages do not fit")
 		w.mu.Lock()
 		queue := w.msgc
 		w.mu.Unlock()
@@ -458,12 +458,12 @@ func TestUndeliveredMessagesAreReported(t *testing.T) {
 		b.process = func(context.Context, pb.Message) error { return errors.New("stopped") }
 		a.send(b, pb.Message{Type: pb.MsgVote, Term: 1})
 		synctest.Wait()
-		require.Equal(t, 1, reported(), "unreachable is told: the peer's raft refuses the message")
+		require.Equal(t, 1, reported(), "ReportUnreachable must be called if the peer's raft refuses the message")
 
 		b.halt()
 		a.send(b, pb.Message{Type: pb.MsgSnap, Term: 1})
 		synctest.Wait()
-		require.Equal(t, 2, reported(), "unreachable is told: there is no listener")
+		require.Equal(t, 2, reported(), "ReportUnreachable must be called if there is no listener")
 		_, snapshots := a.reports(b.id)
 		require.Equal(t, []raft.SnapshotStatus{raft.SnapshotFailure}, snapshots)
 
@@ -474,10 +474,10 @@ func TestUndeliveredMessagesAreReported(t *testing.T) {
 			a.send(b, pb.Message{Type: pb.MsgVote, Term: 1})
 			synctest.Wait()
 		}
-		require.Equal(t, 3, reported(), "unreachable is told: the queue is full")
+		require.Equal(t, 3, reported(), "ReportUnreachable must be called if the queue is full")
 		time.Sleep(postTimeout * pipelineBufferMessages)
 		require.Equal(t, 3+connPerPipeline+pipelineBufferMessages, reported(),
-			"unreachable is told of each message without an answer")
+			"ReportUnreachable must be called for each message without a response")
 		n.Heal(a.host(), b.host())
 	})
 }

@@ -68,7 +68,7 @@ func TestAfterAReconnectNoOldMessagesAreSent(t *testing.T) {
 
 		a.dial(&testStream{broken: errors.New("broken")})
 		a.sendHeartbeat(1)
-		require.Equal(t, 1, reported(), "unreachable is told of a message that could not be written")
+		require.Equal(t, 1, reported(), "ReportUnreachable must be called if a write fails")
 
 		stuck := a.dial(&testStream{stuck: make(chan struct{}), broken: errors.New("broken")})
 		for commit := range uint64(3) {
@@ -77,7 +77,7 @@ func TestAfterAReconnectNoOldMessagesAreSent(t *testing.T) {
 		close(stuck.stuck)
 		synctest.Wait()
 		// There are two more reports: one for the failed write, and one for both waiting messages together.
-		require.Equal(t, 3, reported(), "unreachable is told of the one that was written, and of those that waited")
+		require.Equal(t, 3, reported(), "ReportUnreachable must be called for the written and the waiting messages")
 
 		next := a.dial(&testStream{})
 		a.sendHeartbeat(9)

@@ -265,7 +265,7 @@ func TestATLSListenerSurvivesAnAcceptError(t *testing.T) {
 		time.Sleep(time.Second)
 		select {
 		case <-l.failed:
-			t.Fatal("room: the port accepts connections again after an error")
+			t.Fatal("after an error, the port must accept connections again")
 		default:
 		}
 		_, err = io.ReadAll(client) // its handshake was attempted and has failed

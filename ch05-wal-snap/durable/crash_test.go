@@ -56,6 +56,8 @@ func TestACrashDuringASnapshotSaveLeavesAReadableLog(t *testing.T) {
 			if saved {
 				require.Equal(t, "snapshot 100, 3 entries", outcome, "D1: a successful save should survive")
 			}
+			require.Regexp(t, `^snapshot (0, 3|100, [0-3]) entries$`, outcome,
+				"the log must be the old one or a prefix of the new one")
 			outcomes[outcome]++
 		}
 	}

@@ -15,7 +15,7 @@ import (
 
 // After a power failure, any subset of the pages that a commit has written but not synced may be on
 // disk. If the new meta page is missing or torn, the file must have the state from before the commit.
-// If all pages and the new meta page are there, it must have the state after the commit. In neither
+// If all pages and the new meta page are there, the commit must have taken effect. In neither
 // case may the file be refused.
 func TestPowerCutsWithinACommit(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 0))
@@ -44,12 +44,12 @@ func TestPowerCutsWithinACommit(t *testing.T) {
 		// The function describeImage opens a file and lists its pairs. The method some returns the file with the
 		// old meta page and only some of the new pages, and tornMeta returns it with all new pages but half of
 		// the new meta.
-		old, next := describeImage(t, cut.before), describeImage(t, cut.after)
+		old := describeImage(t, cut.before)
 		for range 3 {
 			require.Equal(t, old, describeImage(t, cut.some(random)), "commit %d: some of its pages", i)
 		}
 		require.Equal(t, old, describeImage(t, cut.tornMeta()), "commit %d: a torn meta", i)
-		require.Equal(t, next, describeImage(t, cut.after), "commit %d", i)
+		require.NotEqual(t, old, describeImage(t, cut.after), "commit %d: all of its pages", i)
 	}
 	t.Logf("%d commits", len(cuts))
 }

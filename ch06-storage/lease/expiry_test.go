@@ -234,7 +234,7 @@ func TestCheckpoints(t *testing.T) {
 	t.Run("none for a lease that has expired", func(t *testing.T) {
 		require.Empty(t, due(t, withInterval(t, 800), after(801*time.Second)))
 	})
-	t.Run("none if less is left than the last one says, or the whole TTL", func(t *testing.T) {
+	t.Run("none before it is due, or if the whole TTL is left", func(t *testing.T) {
 		c := withInterval(t, 800)
 		_, err := c.setRemaining(1, 0, after(minutes))
 		require.NoError(t, err)

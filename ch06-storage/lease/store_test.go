@@ -130,8 +130,7 @@ func TestEveryMemberDeletesTheKeysInTheSameOrder(t *testing.T) {
 	}
 }
 
-// Revoking a lease deletes the lease and its keys in one transaction, so a restart finds neither.
-func TestRevokeDeletesKeysAndLeaseTogether(t *testing.T) {
+func TestARevokedLeaseAndItsKeysAreGoneAfterARestart(t *testing.T) {
 	m := startMember(t, filepath.Join(t.TempDir(), "db"))
 	defer func() { m.stop() }()
 	m.grant(1, 50)

@@ -90,7 +90,7 @@ func TestAStuckReceiverUsesBoundedMemory(t *testing.T) {
 }
 
 // A receiver that takes responses only when Chan signals must not miss any.
-func TestChanSignalsOnceForManyResponses(t *testing.T) {
+func TestChanSignalsWheneverResponsesAreWaiting(t *testing.T) {
 	inBubble(t, func(t *testing.T, s *watched) {
 		a := s.stream().roomFor(200)
 		for range 5 {

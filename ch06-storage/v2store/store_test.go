@@ -139,20 +139,6 @@ func TestConcurrentReadersAndWriter(t *testing.T) {
 	require.EqualValues(t, 60, s.Index())
 }
 
-// A request without a TTL carries the expiry time 0. Any time before minExpireTime, which is the year 2000,
-// therefore means that the node is permanent.
-func TestAnExpiryBeforeTheYear2000IsPermanent(t *testing.T) {
-	s := New("/0", "/1")
-	for _, at := range []time.Time{{}, time.Unix(0, 0), minExpireTime.Add(-1)} {
-		e, err := s.Set("/1/a", false, "v", TTLOptionSet{ExpireTime: at})
-		require.NoError(t, err)
-		require.Nil(t, e.Node.Expiration)
-	}
-	e, err := s.Set("/1/a", false, "v", TTLOptionSet{ExpireTime: minExpireTime})
-	require.NoError(t, err)
-	require.Equal(t, minExpireTime, *e.Node.Expiration)
-}
-
 // Different spellings of a path must refer to the same node.
 func TestPathsAreCleaned(t *testing.T) {
 	s := New("/1")

@@ -108,7 +108,7 @@ func TestAResponseIsSentOnlyAfterItsEntryIsApplied(t *testing.T) {
 
 // A snapshot takes its voters from the applied ConfState, so the test checks that state. Adding the member makes it
 // a voter. Adding it again is refused, and the error goes to the caller that waits for request ID 5.
-func TestAConfChangeDeterminesTheVotersInTheNextSnapshot(t *testing.T) {
+func TestAnAppliedConfChangeUpdatesTheVoters(t *testing.T) {
 	m := newManualServer(t, quietConfig(t))
 	m.commit(m.join())
 	voters := []uint64{uint64(m.ID())}

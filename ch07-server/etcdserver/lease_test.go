@@ -83,7 +83,7 @@ func TestLeasesAndTheirKeysOutliveARestart(t *testing.T) {
 
 // Lease 7 expires after a second, and its key is deleted. Renewing lease 8 returns its full TTL, and its key must
 // not be affected by the expiry of lease 7.
-func TestAnExpiredLeaseIsRevokedAndARenewedOneIsNot(t *testing.T) {
+func TestOnlyTheExpiredLeaseIsRevoked(t *testing.T) {
 	cfg := config(t.TempDir())
 	cfg.TickMs = 10 // so that the shortest TTL is a second
 	s := started(t, cfg)

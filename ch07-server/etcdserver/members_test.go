@@ -287,8 +287,8 @@ func TestALeaseRequestWaitsForApply(t *testing.T) {
 	_, err := m.RenewHere(ctx, 7)
 	require.ErrorIs(t, err, context.Canceled, "the lease may have been granted by the entry that is not applied")
 	m.r.committedIndex.Store(m.AppliedIndex())
-	_, err = m.RenewHere(t.Context(), 7)
-	require.NotErrorIs(t, err, context.Canceled)
+	_, err = m.RenewHere(ctx, 7)
+	require.NotErrorIs(t, err, context.Canceled, "once all entries are applied, there is nothing to wait for")
 }
 
 // A member sends its ID not only on Raft streams, but also with individual HTTP requests.

@@ -201,7 +201,7 @@ func TestAStoppedServerReturnsErrStopped(t *testing.T) {
 
 // The response to a compaction reports the current revision, which is 11 after ten puts. A revision that has
 // already been compacted, or that does not exist yet, is an error.
-func TestCompactReturnsTheRevisionAndWaitsIfPhysical(t *testing.T) {
+func TestCompactReturnsTheCurrentRevision(t *testing.T) {
 	s := started(t, config(t.TempDir()))
 	for range 10 {
 		put(t, s, "k", "v")

@@ -84,7 +84,7 @@ func TestALeaderWithAStuckDiskStepsDown(t *testing.T) {
 
 // A follower whose disk is stuck for five election timeouts keeps following its leader, and starts no election. It
 // applies the writes that it has missed once its disk works again.
-func TestAFollowerWithAStuckDiskRespondsAndDoesNotCampaign(t *testing.T) {
+func TestAFollowerWithAStuckDiskDoesNotCampaign(t *testing.T) {
 	withDisks(t, func(t *testing.T, members []*EtcdServer, stick func(*EtcdServer) *stuckDisk) {
 		leader, others := leaderOf(members)
 		term := leader.Term()

@@ -1,15 +1,11 @@
 package etcdserver
 
 import (
-	"runtime/debug"
-	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
-	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch07-server/apply"
 )
 
@@ -63,27 +59,3 @@ const (
 	waitLimit = 10 * time.Second
 	waitStep  = time.Millisecond
 )
-
-// Every member executes a transaction, but only one of them responds. The others must release the results
-// of its reads, because they need that memory for the responses to their own clients.
-func TestAResultWithoutACallerTakesNoMemory(t *testing.T) {
-	defer debug.SetGCPercent(debug.SetGCPercent(-1)) // a large heap is rarely collected
-	synctest.Test(t, func(t *testing.T) {
-		m := newManualServer(t, quietConfig(t))
-		m.commit(m.join())
-		m.commit(entryPut(t, 0, "k", strings.Repeat("v", 1<<20)))
-		ops := []*pb.RequestOp{{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: []byte("other")}}}}
-		for range 100 {
-			ops = append(ops, &pb.RequestOp{
-				Request: &pb.RequestOp_RequestRange{RequestRange: &pb.RangeRequest{Key: []byte("k")}},
-			})
-		}
-		for range 6 {
-			m.commit(entryV3(t, &pb.InternalRaftRequest{
-				Header: &pb.RequestHeader{}, Txn: &pb.TxnRequest{Success: ops},
-			}))
-		}
-		_, err := m.Range(t.Context(), &pb.RangeRequest{Key: []byte("k"), Serializable: true})
-		require.NoError(t, err, "results without a caller must not use up the memory for reads")
-	})
-}

@@ -39,6 +39,7 @@ func TestASilentMemberIsSkipped(t *testing.T) {
 	// silent makes it look as if member m has not responded for a long time.
 	silent := func(m int) { members[m-1].silence.since.Add(-int64(2 * silentAfter)) }
 
+	// The rotation starts at member 2. When a member is skipped, its turn goes to the next one.
 	require.Equal(t, []int{2, 3, 1, 2, 3, 1}, calls(6, t.Context(), 1, 2, 3), "the members take turns")
 	require.Empty(t, probes)
 	require.Equal(t, []int{2, 3, 1, 2, 3, 1}, calls(6, t.Context(), 1, 3),
@@ -55,9 +56,10 @@ func TestASilentMemberIsSkipped(t *testing.T) {
 	require.Equal(t, []int{2, 2, 2}, calls(3, t.Context(), 2), "only 2 is used once it responds again")
 }
 
-// One of two members stops responding. A client that makes one call at a time sends it only one or two
-// more calls. If the client relied on gRPC's pings alone, such calls would keep failing for 10 s.
-func TestOnlyTheFirstCallsGoToAStoppedMember(t *testing.T) {
+// One of two members stops responding. Once it has left a call unanswered for a second, it counts as silent, and
+// all calls must go to the other member until it responds again. If the client relied on gRPC's pings alone, calls
+// would keep failing for 10 s.
+func TestASilentMemberIsSkippedUntilItResponds(t *testing.T) {
 	server := startEtcd(t)
 	stopped := newProxy(t, server)
 	client := open(t, Config{Endpoints: []string{server, stopped.address()}})
@@ -71,13 +73,15 @@ func TestOnlyTheFirstCallsGoToAStoppedMember(t *testing.T) {
 	silence := client.endpoints.silences[stopped.address()]
 	// Repeat until a call reaches the stopped member, which happens once the client has connected to it.
 	for met := false; !met; {
-		stopped.mute.Lock()
+		stopped.mute.Lock() // The proxy holds back all responses while mute is locked.
 		_, _ = get(50*time.Millisecond), get(50*time.Millisecond)
 		met = silence.since.Load() != 0
 		if !met {
 			stopped.mute.Unlock()
 		}
 	}
+
+	// Keep calling until the member counts as silent.
 	for !silence.lasts(time.Since(processStart)) {
 		_ = get(100 * time.Millisecond)
 	}

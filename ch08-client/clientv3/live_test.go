@@ -198,6 +198,7 @@ func requireReported(t *testing.T, name string, w WatchChan, written []string, l
 func TestWatchErrorsAndOptions(t *testing.T) {
 	c := open(t, Config{Endpoints: []string{startEtcd(t)}})
 	ctx := soon(t)
+	// The puts create revisions 2 to 6, so a watch from revision 4 has three events.
 	for i := range 5 {
 		_, err := c.Put(ctx, "k", fmt.Sprint(i))
 		require.NoError(t, err)
@@ -229,6 +230,8 @@ func TestWatchErrorsAndOptions(t *testing.T) {
 	}
 	filtered := c.Watch(ctx, "k", WithFilterPut())
 	other := c.Watch(ctx, "other")
+	_, err = c.Put(ctx, "k", "filtered out")
+	require.NoError(t, err)
 	_, err = c.Delete(ctx, "k")
 	require.NoError(t, err)
 	report := <-filtered
@@ -236,6 +239,7 @@ func TestWatchErrorsAndOptions(t *testing.T) {
 	require.NoError(t, c.RequestProgress(ctx))
 	report = <-other
 	require.True(t, report.IsProgressNotify())
+	// WithRequireLeader selects a separate stream. Asking for progress there is harmless.
 	require.NoError(t, c.RequestProgress(WithRequireLeader(ctx)), "there is no watch on that stream")
 }
 
@@ -343,7 +347,9 @@ func TestMaintenance(t *testing.T) {
 	open(t, Config{Endpoints: []string{server}, Username: "root", Password: "x"})
 }
 
-// A client signs in when it is created, and signs in again whenever the server rejects its token.
+// A client signs in when it is created, and signs in again whenever the server rejects its token. The test also
+// covers the other uses of a token: in a call to one endpoint, in Config.Token, in a watch, and after
+// authentication is switched off.
 func TestARejectedTokenIsRenewed(t *testing.T) {
 	testenv.Reference(t, "etcdctl")
 	server := startEtcd(t)

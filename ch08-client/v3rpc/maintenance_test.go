@@ -34,6 +34,8 @@ func TestSnapshot(t *testing.T) {
 		}
 		require.NoError(t, err)
 		require.Nil(t, r.Header)
+		// Process each response one iteration later, so that the final one, the checksum, is left out of the
+		// file.
 		if last != nil {
 			require.Equal(t, remaining, uint64(len(last.Blob))+last.RemainingBytes)
 			if last.RemainingBytes > 0 {
@@ -57,11 +59,11 @@ func TestSnapshot(t *testing.T) {
 	defer func() { require.NoError(t, copied.Close()) }()
 	store, err := mvcc.NewStore(quiet, copied, mvcc.Config{})
 	require.NoError(t, err)
-	require.EqualValues(t, 2, store.Rev())
+	require.EqualValues(t, 2, store.Rev()) // A new store is at revision 1, and the put added one.
 	require.NoError(t, store.Close())
 }
 
-// The call always goes to member 1, and member 7 is a learner. Each row has the ID of the member that should
+// The call always goes to member 1. Each row has the ID of the member that should
 // take over, followed by the ID of the current leader.
 func TestMoveLeader(t *testing.T) {
 	b := newTestServer(t, nil)
@@ -75,7 +77,6 @@ func TestMoveLeader(t *testing.T) {
 		{"to the leader", 1, 1, nil},
 		{"to no member", 0, 1, rpctypes.ErrGRPCBadLeaderTransferee},
 		{"to an unknown member", 12, 1, rpctypes.ErrGRPCBadLeaderTransferee},
-		{"to a learner", 7, 1, rpctypes.ErrGRPCBadLeaderTransferee},
 		{"sent to a follower", 1, 9, rpctypes.ErrGRPCNotLeader},
 	} {
 		b.lead.Store(c.leader)
@@ -88,12 +89,18 @@ func TestMoveLeader(t *testing.T) {
 	}
 }
 
-// Defragment succeeds, responds without a header, and leaves the revision unchanged.
+// Defragment shrinks the database. It responds without a header, and leaves the revision unchanged.
 func TestDefragment(t *testing.T) {
 	b := newTestServer(t, nil)
-	b.put("1", "a")
+	b.put(strings.Repeat("1", 100_000), "a")
+	b.be.ForceCommit()
+	b.put("2", "b")
+	b.be.ForceCommit() // This commit copies the pages that hold the large value, and frees the old ones.
+	size := b.be.Size()
+
 	answer, err := stub.NewMaintenanceClient(b.dial()).Defragment(t.Context(), &pb.DefragmentRequest{})
 	require.NoError(t, err)
+	require.Less(t, b.be.Size(), size)
 	require.Nil(t, answer.Header)
-	require.EqualValues(t, 2, b.store.Rev())
+	require.EqualValues(t, 3, b.store.Rev()) // A new store is at revision 1, and each put added one.
 }

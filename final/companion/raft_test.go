@@ -53,8 +53,10 @@ func TestEveryCueIsPlayed(t *testing.T) {
 			require.Contains(t, marks(run, found.Step), withoutView, at)
 		}
 
-		// A walk with no cue is not rendered, and a walk with one cue is rendered only in English.
-		for _, l := range []lang.Language{lang.English, lang.Traditional}[:min(len(w.Cues), 2)] {
+		if len(w.Cues) == 0 {
+			continue
+		}
+		for _, l := range []lang.Language{lang.English, lang.Traditional} {
 			page := visit(thesePages(), "/"+l.String()+"/"+w.FileIn(l)).Body.String()
 			require.Equal(t, len(w.Cues), strings.Count(page, `<a class="cue"`),
 				"%s lacks a cue, or a stop lacks the lines of its cue", w.FileIn(l))

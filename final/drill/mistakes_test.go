@@ -44,6 +44,9 @@ var mistakes = []struct {
 	}},
 	{"member-down", "forcing it back in is reported", func(t *testing.T, p player) {
 		p.run("echo 'unsafe-rejoin-empty: true' >>m2.yml; systemctl restart m1 m3")
+
+		// A member that joins asks its peers only once, and exits if they are not listening yet.
+		p.run("until etcdctl --endpoints $M1,$M3 endpoint health; do sleep 1; done")
 		p.run("systemctl start m2 || { tail m2.log; false; }")
 		require.Equal(t, []lang.Text{oldIdentity.With("m2")}, p.await(harmed).Postmortem.Hazards)
 	}},

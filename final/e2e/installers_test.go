@@ -251,12 +251,11 @@ func TestComposeEnvironmentVariables(t *testing.T) {
 		"ETCD_INITIAL_CLUSTER_STATE=new", "ETCD_INITIAL_CLUSTER_TOKEN=etcd-cluster",
 		"ETCD_ENABLE_V2=true", "ETCD_AUTO_COMPACTION_RETENTION=1", "ETCD_LOGGER=zap"})
 	for _, version := range []string{"ETCDCTL_API=3", "ETCDCTL_API="} {
-		var out []byte
-		require.Eventually(t, func() bool {
+		require.EventuallyWithT(t, func(c *assert.CollectT) {
 			check := testenv.Command(t.Context(), ctl, "--endpoints=http://"+s.client, "endpoint", "health")
 			check.Env = append(check.Env, version)
-			out, err = check.CombinedOutput()
-			return err == nil
-		}, readyTimeout, pollInterval, "%s: %s", version, out)
+			out, err := check.CombinedOutput()
+			assert.NoError(c, err, "%s: %s", version, out)
+		}, readyTimeout, pollInterval)
 	}
 }

@@ -366,7 +366,7 @@ func TestCloseKeepsAcknowledgedWrites(t *testing.T) {
 
 // The client port, which serves gRPC, also answers HTTP requests for the version, the health, the metrics and the
 // profiles. The peer port reports the version, but not the health.
-func TestHTTPAndGRPCShareAPort(t *testing.T) {
+func TestTheHTTPEndpointsOfEachPort(t *testing.T) {
 	cfg := config(t.TempDir())
 	cfg.EnablePprof = true
 	e := running(t, cfg)

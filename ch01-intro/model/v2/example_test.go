@@ -3,7 +3,7 @@ package v2_test
 import (
 	"encoding/json"
 	"fmt"
-	"strings"
+	"regexp"
 	"time"
 
 	v2 "insideetcd/ch01-intro/model/v2"
@@ -13,7 +13,7 @@ import (
 var noon = time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
 
 // story wraps a tree and prints the index after each operation, followed by the response that the HTTP API
-// would send. The previous node, if there is one, gets a line of its own.
+// would send. A long response is broken into several lines.
 type story struct{ *v2.Tree }
 
 func begin() story { return story{v2.New(0, noon)} }
@@ -24,9 +24,11 @@ func (s story) print(e *v2.Event, err error) {
 		answer = err
 	}
 	text, _ := json.Marshal(answer)
-	lines := strings.Replace(string(text), `"prevNode"`, "\n"+`       "prevNode"`, 1)
-	fmt.Printf("at %d  %s\n", s.Index(), lines)
+	fmt.Printf("at %d  %s\n", s.Index(), lineStart.ReplaceAllString(string(text), ",\n       $1"))
 }
+
+// lineStart matches the places at which story begins a new line.
+var lineStart = regexp.MustCompile(`,("prevNode"|"nodes"|"expiration"|\{)`)
 
 func file(value string) v2.Write { return v2.Write{Value: value} }
 
@@ -66,8 +68,13 @@ func ExampleTree_Get() {
 	s.print(s.Get("/dir/_hidden", false))
 	s.print(s.Get("/dir/none/x", false))
 	// Output:
-	// at 4  {"action":"get","node":{"dir":true,"nodes":[{"key":"/dir","dir":true,"modifiedIndex":1,"createdIndex":1},{"key":"/empty","dir":true,"modifiedIndex":4,"createdIndex":4}]}}
-	// at 4  {"action":"get","node":{"key":"/dir","dir":true,"nodes":[{"key":"/dir/a","dir":true,"nodes":[{"key":"/dir/a/c","value":"2","modifiedIndex":2,"createdIndex":2}],"modifiedIndex":2,"createdIndex":2},{"key":"/dir/b","value":"1","modifiedIndex":1,"createdIndex":1}],"modifiedIndex":1,"createdIndex":1}}
+	// at 4  {"action":"get","node":{"dir":true,
+	//        "nodes":[{"key":"/dir","dir":true,"modifiedIndex":1,"createdIndex":1},
+	//        {"key":"/empty","dir":true,"modifiedIndex":4,"createdIndex":4}]}}
+	// at 4  {"action":"get","node":{"key":"/dir","dir":true,
+	//        "nodes":[{"key":"/dir/a","dir":true,
+	//        "nodes":[{"key":"/dir/a/c","value":"2","modifiedIndex":2,"createdIndex":2}],"modifiedIndex":2,"createdIndex":2},
+	//        {"key":"/dir/b","value":"1","modifiedIndex":1,"createdIndex":1}],"modifiedIndex":1,"createdIndex":1}}
 	// at 4  {"action":"get","node":{"key":"/dir/_hidden","value":"3","modifiedIndex":3,"createdIndex":3}}
 	// at 4  {"errorCode":100,"message":"Key not found","cause":"/dir/none","index":4}
 }
@@ -150,9 +157,12 @@ func ExampleTree_Update() {
 	s.print(s.Update("/none", file("1")))
 	s.print(s.Update("/", file("1")))
 	// Output:
-	// at 2  {"action":"update","node":{"key":"/dir","dir":true,"expiration":"2026-01-01T12:00:05Z","ttl":5,"modifiedIndex":2,"createdIndex":1},
+	// at 2  {"action":"update","node":{"key":"/dir","dir":true,
+	//        "expiration":"2026-01-01T12:00:05Z","ttl":5,"modifiedIndex":2,"createdIndex":1},
 	//        "prevNode":{"key":"/dir","dir":true,"modifiedIndex":1,"createdIndex":1}}
-	// at 2  {"action":"get","node":{"key":"/dir","dir":true,"expiration":"2026-01-01T12:00:05Z","ttl":5,"nodes":[{"key":"/dir/a","value":"1","modifiedIndex":1,"createdIndex":1}],"modifiedIndex":1,"createdIndex":1}}
+	// at 2  {"action":"get","node":{"key":"/dir","dir":true,
+	//        "expiration":"2026-01-01T12:00:05Z","ttl":5,
+	//        "nodes":[{"key":"/dir/a","value":"1","modifiedIndex":1,"createdIndex":1}],"modifiedIndex":1,"createdIndex":1}}
 	// at 2  {"errorCode":102,"message":"Not a file","cause":"/dir","index":2}
 	// at 2  {"errorCode":100,"message":"Key not found","cause":"/none","index":2}
 	// at 2  {"errorCode":107,"message":"Root is read only","cause":"/","index":2}
@@ -175,23 +185,32 @@ func ExampleTree_Advance() {
 		}
 	}
 	// Output:
-	// at 1  {"action":"set","node":{"key":"/a","value":"1","expiration":"2026-01-01T12:00:10Z","ttl":10,"modifiedIndex":1,"createdIndex":1}}
-	// at 2  {"action":"set","node":{"key":"/b","value":"1","expiration":"2026-01-01T12:00:05Z","ttl":5,"modifiedIndex":2,"createdIndex":2}}
-	// at 3  {"action":"set","node":{"key":"/dir","dir":true,"expiration":"2026-01-01T12:00:07Z","ttl":7,"modifiedIndex":3,"createdIndex":3}}
-	// at 4  {"action":"set","node":{"key":"/dir/x","value":"1","expiration":"2026-01-01T12:00:07Z","ttl":7,"modifiedIndex":4,"createdIndex":4}}
-	// at 5  {"action":"set","node":{"key":"/a","value":"1","expiration":"2026-01-01T12:00:20Z","ttl":20,"modifiedIndex":5,"createdIndex":5},
-	//        "prevNode":{"key":"/a","value":"1","expiration":"2026-01-01T12:00:10Z","ttl":10,"modifiedIndex":1,"createdIndex":1}}
+	// at 1  {"action":"set","node":{"key":"/a","value":"1",
+	//        "expiration":"2026-01-01T12:00:10Z","ttl":10,"modifiedIndex":1,"createdIndex":1}}
+	// at 2  {"action":"set","node":{"key":"/b","value":"1",
+	//        "expiration":"2026-01-01T12:00:05Z","ttl":5,"modifiedIndex":2,"createdIndex":2}}
+	// at 3  {"action":"set","node":{"key":"/dir","dir":true,
+	//        "expiration":"2026-01-01T12:00:07Z","ttl":7,"modifiedIndex":3,"createdIndex":3}}
+	// at 4  {"action":"set","node":{"key":"/dir/x","value":"1",
+	//        "expiration":"2026-01-01T12:00:07Z","ttl":7,"modifiedIndex":4,"createdIndex":4}}
+	// at 5  {"action":"set","node":{"key":"/a","value":"1",
+	//        "expiration":"2026-01-01T12:00:20Z","ttl":20,"modifiedIndex":5,"createdIndex":5},
+	//        "prevNode":{"key":"/a","value":"1",
+	//        "expiration":"2026-01-01T12:00:10Z","ttl":10,"modifiedIndex":1,"createdIndex":1}}
 	// at 5  {"errorCode":100,"message":"Key not found","cause":"/none","index":5}
 	// 4 s
 	// 8 s
 	// at 7  {"action":"expire","node":{"key":"/b","modifiedIndex":6,"createdIndex":2},
-	//        "prevNode":{"key":"/b","value":"1","expiration":"2026-01-01T12:00:05Z","ttl":-3,"modifiedIndex":2,"createdIndex":2}}
+	//        "prevNode":{"key":"/b","value":"1",
+	//        "expiration":"2026-01-01T12:00:05Z","ttl":-3,"modifiedIndex":2,"createdIndex":2}}
 	// at 7  {"action":"expire","node":{"key":"/dir","dir":true,"modifiedIndex":7,"createdIndex":3},
-	//        "prevNode":{"key":"/dir","dir":true,"expiration":"2026-01-01T12:00:07Z","ttl":-1,"modifiedIndex":3,"createdIndex":3}}
+	//        "prevNode":{"key":"/dir","dir":true,
+	//        "expiration":"2026-01-01T12:00:07Z","ttl":-1,"modifiedIndex":3,"createdIndex":3}}
 	// 3 s
 	// 20 s
 	// at 8  {"action":"expire","node":{"key":"/a","modifiedIndex":8,"createdIndex":5},
-	//        "prevNode":{"key":"/a","value":"1","expiration":"2026-01-01T12:00:20Z","modifiedIndex":5,"createdIndex":5}}
+	//        "prevNode":{"key":"/a","value":"1",
+	//        "expiration":"2026-01-01T12:00:20Z","modifiedIndex":5,"createdIndex":5}}
 }
 
 // A watch returns the first event from an index on. The next watch continues from there.

@@ -266,6 +266,9 @@ func TestAllMembersKilledAtOnceKeepAcknowledgedWrites(t *testing.T) {
 		c.ask(id, sim.Op{Kind: "get", Key: "a"})
 		c.ask(id, sim.Op{Kind: "get", Key: "b"})
 	}
+	for _, op := range c.history {
+		require.Equal(t, sim.Answered, op.Outcome, "a request without a response proves nothing: %v", op)
+	}
 	require.NoError(t, sim.Linearizable(c.history))
 }
 

@@ -107,9 +107,9 @@ func TestTheLongestSilentConnectionIsClosedFirst(t *testing.T) {
 		start := time.Now()
 		newest, _ := c.connect()
 		require.Equal(t, silentTimeout, time.Since(start), "a new connection has time to send something")
-		requireClosed(t, silent, "room: the connection that was silent for the longest time is closed")
+		requireClosed(t, silent, "to make room, the connection that has been silent longest must be closed")
 		for _, other := range []net.Conn{used, later, newest} {
-			requireOpen(t, other, "room: the others stay open")
+			requireOpen(t, other, "closing one connection makes enough room, so the others must stay open")
 		}
 		require.EqualValues(t, 1, count(t, RefusedConnection)-refused)
 	})
@@ -173,7 +173,7 @@ func TestAClientThatDoesNotReadItsResponseIsClosed(t *testing.T) {
 		time.Sleep(5 * idleTimeout)
 		c.connect()
 		n, _ := io.Copy(io.Discard, stalled)
-		require.Less(t, n, int64(1<<20), "unread: the client that does not read is disconnected, the slow one is not")
+		require.Less(t, n, int64(1<<20), "a client that leaves its response unread must be disconnected")
 	})
 }
 

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"os"
 	"net/url"
 	"path/filepath"
 	"strings"
@@ -164,7 +165,8 @@ func TestSilentConnectionsDelayNothing(t *testing.T) {
 	require.Less(t, time.Since(start), sniffTimeout/2)
 	for _, c := range append(silent, half) {
 		_, err := c.Read(make([]byte, 1))
-		require.Error(t, err, "a connection stayed open")
+		require.Error(t, err, "the shutdown must close every connection")
+		require.NotErrorIs(t, err, os.ErrDeadlineExceeded, "the shutdown must close every connection")
 	}
 }
 

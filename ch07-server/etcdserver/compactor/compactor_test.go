@@ -193,7 +193,7 @@ func TestAnIdleClusterIsCompactedOnce(t *testing.T) {
 	scenario(t, Policy{Period: time.Hour}, idle, func(t *testing.T, c *cluster, _ *Compactor) {
 		require.Equal(t, []string{"1h0m0s: 1"}, c.after(10*time.Hour))
 		c.stays(2)
-		require.Equal(t, []string{"12h0m0s: 2"}, c.after(10*time.Hour), "recorded at 10h, due each full hour")
+		require.Equal(t, []string{"12h0m0s: 2"}, c.after(10*time.Hour))
 	})
 }
 

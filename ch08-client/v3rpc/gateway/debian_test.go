@@ -271,6 +271,7 @@ const script = `
 func TestSnapshotStream(t *testing.T) {
 	got := ask(t, startGateway(t, debian(t)), exchange{method: "POST", path: "/v3/maintenance/snapshot", body: "{}"})
 	require.Equal(t, http.StatusOK, got.status)
+	require.NotEmpty(t, got.body)
 	for line := range bytes.Lines([]byte(got.body)) {
 		require.Regexp(t, `^\{"result":\{("remaining_bytes":"\d+",)?"blob":"[A-Za-z0-9+/]+=*"\}\}\n$`, string(line))
 	}

@@ -3,6 +3,7 @@ systemctl stop m1 m2 m3
 cp m3.yml m3.yml.old
 echo 'force-new-cluster: true' >>m3.yml
 systemctl start m3
+until etcdctl --endpoints $M3 endpoint health; do sleep 1; done
 mv m3.yml.old m3.yml
 
 # Add the others one at a time. Each needs the member list as it is when it joins.
