@@ -40,6 +40,7 @@ func config(dir string) ServerConfig {
 		ClientURLs:         []string{"http://127.0.0.1:2379"},
 		InitialPeerURLsMap: map[string][]string{"m": {"http://127.0.0.1:2380"}},
 		Logger:             slog.New(slog.NewTextHandler(io.Discard, nil)),
+		WALSegmentBytes:    4 << 20, // every start reads the whole last segment, which is 64 MB by default
 	}
 }
 

@@ -32,7 +32,8 @@ func TestMain(m *testing.M) {
 // build compiles packages of the module in dir into a new folder, and returns that folder.
 func build(dir string, packages ...string) (string, error) {
 	folder := filepath.Join(binaries, filepath.Base(dir)) + "/"
-	cmd := exec.Command("go", append([]string{"build", "-buildvcs=false", "-o", folder}, packages...)...)
+	args := []string{"build", "-buildvcs=false", "-ldflags=-w", "-o", folder} // -w skips debug data, to link faster
+	cmd := exec.Command("go", append(args, packages...)...)
 	cmd.Dir = dir
 	if output, err := cmd.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("%w\n%s", err, output)

@@ -429,6 +429,7 @@ func TestGRPCGateway(t *testing.T) {
 // Connections that send nothing, or that send invalid data, must not disturb other clients or delay
 // Close.
 func TestSilentAndInvalidConnections(t *testing.T) {
+	t.Parallel()
 	e := running(t, config(t.TempDir()))
 	for _, hello := range []string{
 		"", "PRI * HT", "garbage\r\n\r\n", "\x16\x03\x01\x02\x00", strings.Repeat("A", 100_000),
@@ -449,6 +450,7 @@ func TestSilentAndInvalidConnections(t *testing.T) {
 // Legitimate headers are at most a few kilobytes long. The server refuses much longer ones before it
 // decodes them.
 func TestLongHeadersAreRefused(t *testing.T) {
+	t.Parallel()
 	e := running(t, config(t.TempDir()))
 	c, long := dial(t, e), strings.Repeat("x", 80_000)
 	_, err := c.Range(metadata.AppendToOutgoingContext(within(t), "long", long), &pb.RangeRequest{Key: []byte("a")})
@@ -483,6 +485,7 @@ func TestAPortInUseDamagesNothing(t *testing.T) {
 }
 
 func TestADataDirectoryInUseIsRefused(t *testing.T) {
+	t.Parallel()
 	cfg := config(t.TempDir())
 	e := running(t, cfg)
 	c := dial(t, e)

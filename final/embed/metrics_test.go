@@ -66,8 +66,10 @@ func getFrom(t *testing.T, l net.Listener, path, host string) (status int, body 
 // A member that starts without a majority does not serve clients yet. Its liveness probes must succeed
 // anyway, because a kubelet would otherwise restart it again and again.
 func TestProbesRespondWithoutAMajority(t *testing.T) {
+	t.Parallel()
 	cfg := config(t.TempDir())
 	cfg.ListenMetricsUrls = mustURLs("http://127.0.0.1:0")
+	cfg.TickMs, cfg.ElectionMs = 10, 100 // a failing probe takes five seconds plus two election timeouts
 	away, err := loopback.FreeAddr()
 	require.NoError(t, err)
 	cfg.InitialCluster = cfg.initialCluster() + ",away=http://" + away
