@@ -136,6 +136,8 @@ func TestCoversAllAgreesWithCheckingEachKey(t *testing.T) {
 	})
 }
 
+// CoversAll reports whether every existing key lies in the set. Of the set's three parts, two hold 1,000 keys each,
+// but CoversAll must look at only the first key of each.
 func TestCoversAllLooksAtOneKeyInEachPart(t *testing.T) {
 	var keys []string
 	for i := range 1000 {

@@ -77,6 +77,8 @@ func TestEveryWalkHasItsStopsAndTheirCode(t *testing.T) {
 	}
 }
 
+// The page of a lesson must have a listing for each piece of code that the text shows (a stop), and a button for
+// each sentence that moves the picture (a cue). It must also link to the labs.
 func TestEveryLessonHasItsCodeAndItsPicture(t *testing.T) {
 	for _, l := range lang.All {
 		walks, err := walk.Read(thisProject(), l)
@@ -86,7 +88,7 @@ func TestEveryLessonHasItsCodeAndItsPicture(t *testing.T) {
 			text := within(page, "article ")
 			assert.Equal(t, len(w.Stops), strings.Count(text, `class="source"`), w.File())
 			assert.Equal(t, len(w.Cues), strings.Count(text, `class="cue"`), w.File())
-			assert.NotContains(t, text, "<img", "%s has a still picture next to the moving one", w.File())
+			assert.NotContains(t, text, "<img", "%s must show only the moving picture, and no still ones", w.File())
 			assert.Contains(t, text, "../labs/", w.File())
 		}
 	}
@@ -132,8 +134,8 @@ func idsAndLinks(t *testing.T, from, address string) (ids map[string]int, links 
 	return ids, linksOf(t, address, response.Body.String(), "html")
 }
 
-// A reader may edit a walk, and some functions are missing from the workspace of a lab. If a function has been
-// rewritten, the page shows all of it. If a function is gone, the page shows the walk's own excerpt.
+// A walk's page shows functions from the project, which a reader may have changed. Here the function of the first
+// stop has been rewritten, and that of the second is gone. The page must also survive an edit to the walk itself.
 func TestAWalkStillRendersAfterItsFilesChange(t *testing.T) {
 	const file = "ch02-raft/book/en/2.2.md"
 	text, err := fs.ReadFile(thisProject(), file)
@@ -145,9 +147,9 @@ func TestAWalkStillRendersAfterItsFilesChange(t *testing.T) {
 	})
 	page := visit(pages, "/en/"+file).Body.String()
 	assert.Contains(t, within(page, `section id="stop1"`), "rewritten()",
-		"code without the lines that the walk names is shown whole")
+		"a rewritten function must be shown in full")
 	assert.Contains(t, within(page, `section id="stop2"`), "sendAppend(p *peer)",
-		"for code that is gone, the walk has its excerpt")
+		"a missing function must be replaced by the walk's own excerpt")
 
 	_, pages = smallProject(t, map[string]string{file: "# Half a walk\n\n## 1."})
 	assert.Contains(t, visit(pages, "/en/"+file).Body.String(), "Half a walk</h1>")

@@ -57,20 +57,22 @@ func TestALevelIsCompiledOnceAndOnlyForOurOwnPages(t *testing.T) {
 	assert.Empty(t, compile(pages, bug, "same-origin").Body.String(), "a second build would have failed")
 }
 
-// The argument of smallSimulator is the body of main, in which the planted bug replaces the word "rule" with "bug".
-// The build fails in four ways: there are no sources, there is no "rule" to replace, the result does not compile,
-// and the go command is missing.
+// The game compiles a simulator with a deliberate bug in it. If that fails, the page must say what to do.
 func TestAFailedBuildSaysWhatToDo(t *testing.T) {
 	problem := func(pages http.Handler) string { return compile(pages, game.Bugs()[0], "same-origin").Body.String() }
 
+	// There are no sources.
 	assert.Contains(t, problem(New(Options{Root: t.TempDir()})), "specify that folder with -root")
 
+	// The bug is planted by replacing the word "rule" with "bug", but this source lacks that word.
 	_, workspace := smallSimulator(t, "")
 	assert.Contains(t, problem(workspace), "an unchanged copy of the project")
 
+	// After the replacement, this source does not compile.
 	_, broken := smallSimulator(t, "rule()")
 	assert.Regexp(t, "Fix the following error.*undefined: bug", problem(broken))
 
+	// The go command is missing.
 	t.Setenv("PATH", "")
 	assert.Contains(t, problem(broken), "go.dev/dl")
 }

@@ -6,6 +6,7 @@ import "testing"
 // on each mutant that README.md lists. The README also describes the helpers that you can use.
 func TestMutant(t *testing.T) {
 	play(t, func(m *member) {
+		// Checkpoints are off, so after a promotion the lease gets its full TTL and one more second.
 		m.grant(1, 60)
 		m.checkpoint(1, 20)
 		m.promote()
@@ -14,6 +15,7 @@ func TestMutant(t *testing.T) {
 		m.expectOffers(ruleRetry, 64, 1)
 		expect(m, ruleRefuse, "result", waits, m.renew(1))
 
+		// A renewal must propose to clear the checkpoint of its lease.
 		m.useCheckpoints()
 		m.grant(2, 60)
 		m.at(74)

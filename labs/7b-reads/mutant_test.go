@@ -6,6 +6,7 @@ import "testing"
 // on each mutant that README.md lists. The README also describes the helpers that you can use.
 func TestMutant(t *testing.T) {
 	follow(t, func(f *follower) {
+		// Read a starts the first round, which sends requests 1 and 2. Read b has to wait for the next round.
 		a, b := f.read(), f.read()
 		f.pass(retryInterval)
 		f.answer(1, 4)

@@ -28,8 +28,8 @@ function progressOf({ write, station }) {
   const find = (step, member) => hops.find(hop => hop.step === step && hop.member === member);
   const commitMs = find("committed", write?.member)?.ms ?? Infinity;
 
-  // Several members receive and save the write. The station stands for the last of them before the
-  // commit, so a slower follower gets its copy while the write is already at a later station.
+  // Several members receive and save the write. For the stations "network" and "disk", use the last
+  // member that did so before the commit. Slower members are drawn catching up later.
   function timeOf(name) {
     const { step } = stations[name];
     if (name === "network" || name === "disk") {
@@ -65,8 +65,8 @@ function seatsOf({ status, write }) {
   return { inside, others: others.map(member => (member === inside ? first : member)) };
 }
 
-// markedStation returns the station to highlight. After the leader is killed, that is the majority
-// during the election, and then the disk, because the new leader has its own copy of the write.
+// markedStation returns the name of the station on the map to highlight. After the leader is killed,
+// it returns "majority" during the election, and "disk" once there is a new leader.
 function markedStation({ station, status, killed, read }) {
   if (read) return read.station;
   if (killed) return status.leader ? "disk" : "majority";

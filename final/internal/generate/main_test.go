@@ -119,17 +119,15 @@ func TestAGuideListsTheQuestions(t *testing.T) {
 	require.Equal(t, "| cluster | 叢集 | 集群 | members |", simplifiedColumn("| cluster | 叢集 | ? | members |"))
 }
 
-// A walk is a page that guides the reader through the code, and a stop is a section that shows one declaration.
-// Each case replaces old with new in one file, so that the walk 2.2 refers to something that does not exist,
-// either in the code or in walk.BridgeFile, which maps etcd's names to ours. The error must name the line of the
-// walk.
+// A walk's page refers to the code by name. Each case edits one file so that such a reference breaks, and the error
+// must give the line of the page that needs to be updated.
 func TestAnOutdatedStopIsReported(t *testing.T) {
 	for _, c := range []struct{ file, old, new, want string }{
 		{"ch02/log/log.go", "Append()", "Grow()", "en/2.2.md:19: log/log.go declares no Log.Append"},
 		{"ch02/book/en/2.2.md", "code: term", "code: gone", `en/2.2.md:23: the code has no lines "gone"`},
 		{walk.BridgeFile, "log.Log.term", "log.Log.last",
 			"en/2.2.md:23: add a row with log.Log.term to " + walk.BridgeFile},
-		// The last field of a cue names lines of the stop's code. This stop shows Log.term, not Append.
+		// This comment asks the page to highlight "Append()", but its section shows the code of Log.term.
 		{"ch02/book/en/2.2.md", "Two.", "Two.\n\n<!-- cue: It grows. | log | grown | | Append() -->",
 			`en/2.2.md:28: the code has no lines "Append()"`},
 	} {

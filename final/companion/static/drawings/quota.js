@@ -103,8 +103,8 @@ function Barrier({ barrier, x, lane, state, view }) {
   `;
 }
 
-// Command draws the current request's command in its lane, in front of the barrier that has refused
-// the request, or else in front of the file.
+// Command draws the current request as a box that travels along its lane. The box comes to rest at
+// stop, which is a barrier if the request is refused, and the database file otherwise.
 function Command({ state, stop, view }) {
   const box = { ...boxAt(0, stop.y, commandOf(state)), height: 22 };
   box.x = stop.x - box.width / 2 - 2;

@@ -63,8 +63,8 @@ const goroutines = {
 // the step's box looks like an entry in a log.
 const entryLooks = { appended: "memory", saved: "disk", committed: "committed" };
 
-// waitLabels labels the bar that shows a caller waiting after one of these steps. The word is a key
-// for say, and the label appears only if the bar is longer than minLength pixels.
+// waitLabels lists the steps after which a caller waits. The wait is drawn as a bar, which is labeled
+// with the translation of "word" if it is longer than minLength pixels.
 const waitLabels = {
   proposed: { word: "waits", minLength: 250 },
   waiting: { word: "round", minLength: 124 },

@@ -51,7 +51,7 @@ function layout({ state, width, height, wide }) {
 }
 
 // Gate draws a check with the value that it examines. The gate is open if the request has passed.
-// The frame of a planted bug is named after the check that the bug removes.
+// If a planted bug removes a check, the animation has a frame with that check's name.
 function Gate({ state, frames, step, name, i, view, wide, isMarked, say }) {
   const { reached, values } = state.details;
   const { gateTop, gateBottom, pitch } = view;
