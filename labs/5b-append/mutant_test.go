@@ -16,7 +16,8 @@ func TestMutant(t *testing.T) {
 	// These entries fill the segment. The next segment must begin with the last HardState.
 	m.save(unchanged, entries(1, 1, 31)...)
 	m.expectRecords(ruleHead, "1-20.wal", "[term 1 vote 2 commit 0]")
-	// The snapshot 40/t1 is not committed, so it is not valid. Its file must not be loaded for 40/t2.
+	// A snapshot of term 1 at index 40 is saved but not committed, so it must not count as valid. A request
+	// for a snapshot of term 2 at that index must not load it either.
 	m.must(m.saveFile(at(1, 40)))
 	m.must(m.saveRecord(at(1, 40)))
 	expect(m, ruleValid, "valid", "[snapshot 0/t0]", m.valid())

@@ -199,8 +199,10 @@ func TestAnIdleClusterIsCompactedOnce(t *testing.T) {
 
 // The server pauses the compactor on a follower, and resumes it on a leader. A new leader compacts at its next
 // sample, within six minutes, using the revisions that it recorded as a follower. This behavior was observed in a
-// cluster of three etcd 3.4.23 members. Each expected string is the time of a compaction and its revision. The
-// revision is that of 66 minutes earlier: 241 at 4h, and 331 at 5h30m.
+// cluster of three etcd 3.4.23 members.
+//
+// "5h6m0s: 241" is a compaction at that time, up to revision 241. That revision was sampled at 4h, which makes it
+// the newest sample that is more than an hour old.
 func TestNewLeaderCompactsImmediately(t *testing.T) {
 	scenario(t, Policy{Period: time.Hour}, perMinute, func(t *testing.T, c *cluster, k *Compactor) {
 		k.Pause()

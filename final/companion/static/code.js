@@ -1,5 +1,8 @@
-// This module shows the code below a picture. It makes no requests, because the page already holds
-// the code of every stop, every rule and the planted bug.
+// This module fills the pane that shows code below an animated picture. It makes no requests,
+// because the page already holds all the code that it may show:
+//   - The code of each stop. A stop is a section of a walk, which is a guided tour of the code.
+//   - The code of each rule of the Raft paper. A rule "fires" when a simulated node follows it.
+//   - The planted bug, which is a deliberate change that shows what can go wrong.
 
 import { $, $$, element } from "./page.js";
 
@@ -17,10 +20,9 @@ const ruleTemplates = new Map(
  * @property {string} [when] A note saying that the rule fires at another step.
  */
 
-// chooseListing returns the Listing to show. A stop is a section of a walk through the code, and a
-// cue is a sentence that moves the picture when the reader reaches it. The first of these that
-// exists is chosen:
-//   - the code of the stop that the reader has just reached
+// chooseListing returns the Listing to show. A cue is a sentence of the page that moves the picture
+// to a given step when the reader scrolls to it. The first of these that exists is chosen:
+//   - the code of the stop that the reader has scrolled to, if the picture has not moved since
 //   - the planted bug
 //   - the code that the cue names
 //   - the rule that fired last, or else the first one that will fire
@@ -41,6 +43,7 @@ function chooseListing({ run, step, section, cue: reached, heading, chosen, plan
 
   const cueSource = cue?.dataset.code && $(`#${cue.dataset.code} ${ours}`);
   if (cueSource) {
+    // An "exact" cue names an event, so the values recorded at its step apply to its code.
     const showsValues = reached && "exact" in cue.dataset && firedAt === step;
     return { source: cueSource, lines: cue.dataset, rule: showsValues && rule };
   }
@@ -67,7 +70,8 @@ function chooseListing({ run, step, section, cue: reached, heading, chosen, plan
 
 let shown = {};
 
-// showCode updates the code for the pane's props. It does nothing if the listing is unchanged.
+// showCode fills the pane with the code that chooseListing selects. It does nothing if that code is
+// already shown in the same way.
 export function showCode(props) {
   const listing = chooseListing(props);
   if (["source", "lines", "rule", "when"].every(part => listing[part] === shown[part])) return;

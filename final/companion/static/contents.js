@@ -1,5 +1,6 @@
-// This module fills the drawer with the table of contents. It takes the table from the page that
-// readers without JavaScript see (pages/contents.html), and adds the reader's progress.
+// This module fills the drawer, a panel at the side of the window, with the table of contents. It
+// takes the table from the page that readers without JavaScript see (pages/contents.html), and adds
+// the reader's progress.
 
 import { $, $$, element, recall } from "./page.js";
 

@@ -140,7 +140,8 @@ export function Tile(props) {
 }
 
 // Disc draws a circle around x, y with a line of text in its middle. If halo is set, a second
-// circle surrounds the first at that distance. The other props are as in Tile.
+// circle surrounds the first at that distance. The props look and font are the CSS classes of the
+// whole disc and of its text, and drop is how far the baseline is below the center.
 export function Disc(props) {
   const { x = 0, y = 0, r, halo, text, look, font = "strong", drop = 4.5 } = props;
 
@@ -235,9 +236,9 @@ export function Part({ y, name, note, rule, width }) {
   `;
 }
 
-// Handle draws the slider of a picture, which is a pill at x, y with a line down to the y
-// coordinate bottom. Each of its stops is an {x, step} pair, and dragging the pill calls go with
-// the step of the nearest stop. The arrow keys are handled by the page.
+// Handle draws the slider that moves an animated picture from step to step. It is a pill at x, y
+// with a line down to the y coordinate bottom. The prop stops lists its positions as {x, step}
+// pairs. Dragging the pill calls go(step) for the nearest one. The page handles the arrow keys.
 export function Handle({ x, y, bottom, label, stops, width, step, go }) {
   const halfWidth = 22 + widthOf(label, 7.4, 14) / 2;
   const center = clamp(x, halfWidth, width - halfWidth); // Stay inside the picture.
@@ -277,8 +278,8 @@ export function Handle({ x, y, bottom, label, stops, width, step, go }) {
   `;
 }
 
-// Steps draws a slider with a tick for each frame. The handle is at frame number step, and its
-// label is the text in states[step].step.
+// Steps draws a slider with a tick for each state of an animated picture. The prop step is the
+// index of the current state. The handle is at that tick, and shows the text states[step].step.
 export function Steps({ states, step, left, width, say, go }) {
   const y = 15;
   const margin = 56;

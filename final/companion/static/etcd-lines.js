@@ -1,5 +1,6 @@
-// This module marks the lines of the book's etcd that ran during a recorded event, and dims the
-// others. It works on the code of a stop, and on a whole file. See lines.go for the recordings.
+// This module highlights the lines of etcd's source that ran during a recording, and dims the
+// others. A recording lists the lines that the book's version of etcd ran during one event, such as
+// a put. See lines.go. The module works both on a whole file and on an excerpt next to a text.
 
 import { $, $$, element } from "./page.js";
 import { request } from "./fetch.js";
@@ -14,8 +15,8 @@ function hasRun(recording, line) {
 }
 
 // mark highlights the lines that ran during a recording, or removes the highlights if the recording
-// is undefined. The list idle holds the recordings of an idle cluster. A line that also ran in one
-// of those gets the class "idle".
+// is undefined. The parameter "idle" holds the recordings of a cluster that had nothing to do. A
+// highlighted line that also ran in one of those gets the CSS class "idle".
 function mark(lines, recording, idle) {
   for (const line of lines) {
     const isLit = Boolean(recording) && hasRun(recording, line);
@@ -24,10 +25,12 @@ function mark(lines, recording, idle) {
   }
 }
 
-// mostTelling chooses the recording to show first for some lines of code, or returns undefined. If
-// the reader has made recordings, it takes the one that runs the most lines with a note. Otherwise
-// a recording must run at least 70% of those lines. It takes the first such recording that does
-// more here than an idle cluster, or else simply the first.
+// mostTelling chooses the recording to show first for some lines of code, or returns undefined. It
+// goes by the noted lines, which are those that have an explanatory note below them.
+//
+// If the reader has made recordings, the one that runs the most noted lines wins. Otherwise the
+// candidates are the recordings that run at least 70% of the noted lines. The winner is the first
+// candidate that runs a line that an idle cluster does not run, or else simply the first candidate.
 function mostTelling(recordings, lines, idle) {
   const noted = lines.filter(line => line.nextElementSibling?.matches(".remark"));
   const countNoted = recording => noted.filter(line => hasRun(recording, line)).length;
@@ -40,9 +43,9 @@ function mostTelling(recordings, lines, idle) {
   return fitting.find(recording => busyLines.some(line => hasRun(recording, line))) ?? fitting[0];
 }
 
-// setUpControl fills a control's menu with the recordings that run at least one line of the code
-// next to it, and makes the menu highlight those lines. If there are none, the control stays
-// hidden.
+// setUpControl fills the menu of recordings that belongs to one listing of code. The menu is inside
+// the element "control". It offers the recordings that run at least one line of the listing, and
+// choosing one highlights its lines. If there is no such recording, the menu stays hidden.
 function setUpControl(control, recordings) {
   const listing = control.closest("[data-version], main");
   const lines = $$(".lines > div", listing);

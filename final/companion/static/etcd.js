@@ -1,6 +1,7 @@
 // This module runs on every page that shows etcd's source. It downloads the source if it is
-// missing. In a walk, it switches between the versions of each stop's code, and brings the lines
-// that the text is talking about into view. See pages/etcd.html for the markup.
+// missing. Some of these pages are walks: guided readings in which each section has a text next to
+// an excerpt of code. In a walk, the module switches between the versions of each excerpt, and
+// scrolls to the lines that the text links to. See pages/etcd.html for the markup.
 
 import { $, $$, recall, remember } from "./page.js";
 import { setUpRecordings } from "./etcd-lines.js";
@@ -34,7 +35,8 @@ if (notice) {
 
 // ---------- The versions ----------
 
-// show displays one version of a section's code. If the section lacks it, nothing changes.
+// show displays the named version of a section's code. The element "versions" holds all of the
+// section's versions. If none of them has that name, nothing changes.
 function show(versions, name) {
   const buttons = $$(".choice button", versions);
   if (buttons.some(button => button.value === name)) versions.dataset.shown = name;
@@ -73,7 +75,8 @@ for (const link of $$("section :is(p, li, td) > a, section p > * > a")) {
 
 let currentLink;
 
-// point marks a link and its line, and scrolls the code next to the text so that the line is seen.
+// point highlights a link in the text and the line of code that it leads to, and scrolls the code
+// so that the line is visible.
 function point(link) {
   if (link === currentLink) return;
   for (const marked of $$(".pointed")) marked.classList.remove("pointed");
@@ -103,8 +106,8 @@ for (const [link, line] of lines) {
 }
 
 // followReader highlights the link that the reader has reached in a section, and its line of code.
-// That is the last link above the y coordinate readingLine, or else the section's first link.
-// read.js calls followReader as the reader scrolls.
+// The reader is assumed to be looking at the y coordinate readingLine, so the last link above it is
+// chosen, or else the section's first link. read.js calls followReader as the reader scrolls.
 export function followReader(section, readingLine) {
   const links = [...lines.keys()].filter(link => section.contains(link));
   point(links.findLast(link => link.getBoundingClientRect().top <= readingLine) ?? links[0]);

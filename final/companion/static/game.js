@@ -1,5 +1,11 @@
-// This module runs the game "Lose a write". Package game plays the moves, in WebAssembly, and
-// gameview.js draws the page. A level goes through these phases:
+// This module runs the game "Lose a write". In each level, a bug removes one of Raft's rules. The
+// player makes moves, such as crashing a node, until an acknowledged write to the key x is lost,
+// which a final read of x proves. A replay then repeats the moves with the rule restored.
+//
+// The moves are played by a simulator, which is the Go package game compiled to WebAssembly. The
+// result is a run: a list of steps, each with the state of the cluster. One move can take many
+// steps. gameview.js draws the page, whose main area is the board. A level goes through these
+// phases:
 //
 //   playing    The player chooses moves.
 //   showing    Moves play by themselves: a shared solution, the final read, or the replay.
@@ -23,8 +29,8 @@ const state = {};
 // epoch changes, because a newer action has replaced it.
 let epoch = 0;
 
-// interrupt abandons what is under way. It returns a function that reports whether the caller's own
-// work is still wanted.
+// interrupt abandons the download or animation that is under way. It returns a function, known as
+// isWanted, that returns true until interrupt is called again.
 function interrupt() {
   const mine = ++epoch;
   stopMotion($(".stage"));
@@ -38,7 +44,8 @@ function update(changes) {
   render(html`<${Game} ...${state} bestOf=${bestOf} on=${on} />`, $("main"));
 }
 
-// load returns the simulator for a bug, or nothing if it fails to load or is no longer wanted.
+// load returns a simulator whose Raft has the given bug. It returns a falsy value if the simulator
+// fails to load, or if isWanted reports that the player has moved on to something else.
 async function load(bug, isWanted) {
   const report = changes => isWanted() && update(changes);
   try {
@@ -95,8 +102,8 @@ async function advance(end, isWanted, onArrival) {
   }
 }
 
-// showMove animates the current move, but stops at the step whose number is limit. The sentence
-// above the board reports each event only once the board has shown it.
+// showMove animates the steps of the current move, but goes no further than step number "limit".
+// The sentence on the board reports each event only after the animation has shown it.
 async function showMove(limit, isWanted) {
   const { run, count } = state;
   const end = Math.min(limit, endOf(run, count));
@@ -112,8 +119,8 @@ async function showMove(limit, isWanted) {
 // pause gives the player time to read a sentence.
 const pause = () => new Promise(resolve => setTimeout(resolve, prefersStill() ? 0 : 700));
 
-// showMoves plays the moves from the current one onward, but stops at the step whose number is
-// limit.
+// showMoves animates the moves from the current one onward, but goes no further than step number
+// "limit".
 async function showMoves(limit, isWanted) {
   const { run } = state;
   for (let count = Math.max(1, state.count); isWanted() && count <= run.turns.length; count++) {
@@ -153,8 +160,8 @@ async function open(level, link = new URLSearchParams()) {
   play([]);
   followLink(link);
 
-  // Preload the correct code ("") and the next level's build. Errors are ignored here, because a
-  // failed build is loaded again when the player needs it.
+  // Preload the simulator without a bug ("") and the one for the next level. Errors are ignored
+  // here, because a simulator that fails to load is tried again when the player needs it.
   const next = levels[levels.indexOf(level) + 1];
   for (const bug of ["", next?.Bug ?? ""]) await loadSimulator(bug, () => {}).catch(() => {});
 }
@@ -177,8 +184,8 @@ function attempt(moves) {
   }
 }
 
-// play replaces the moves of the player's game. If the new list is longer than the old one, its
-// last move is animated.
+// play makes the given list the player's moves so far, and shows the result. If the list is longer
+// than the previous one, its last move is animated.
 async function play(moves) {
   const run = attempt(moves);
   if (!run) return;

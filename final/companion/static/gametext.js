@@ -1,4 +1,6 @@
-// This module puts the moves of the game, and their effects, into words.
+// This module puts the moves of the game "Lose a write", and their effects, into words. The
+// player's moves act on a simulated Raft cluster. The result is a run: a list of steps, each with
+// the state of the nodes and of the client's requests. One move can take many steps.
 
 import { range } from "./draw.js";
 import { $ } from "./page.js";
@@ -76,8 +78,8 @@ function newsAt(run, step) {
   ].filter(Boolean);
 }
 
-// summaryOf describes the last few things that happened between two steps. If newsAt finds nothing
-// to report, summaryOf falls back on the sentences that were recorded with the steps.
+// summaryOf describes the last few things that happened between two steps. If the function newsAt
+// finds nothing to report, summaryOf uses the simulator's own description of each step instead.
 export function summaryOf(run, from, to) {
   const news = range(from + 1, to - from).flatMap(step => newsAt(run, step));
   const notable = run.steps.slice(from + 1, to + 1).filter(step => !step.routine);

@@ -1,4 +1,7 @@
-// This module draws the page of the game. Each component takes the state in game.js as its props.
+// This module draws the page of the game "Lose a write". Each level removes one of Raft's rules,
+// and the player wins by making the cluster lose an acknowledged write, which a final read proves.
+// A move is a verb followed by the IDs of the nodes that it acts on, such as "crash2" or "talk12".
+// Each component takes the state in game.js as its props.
 
 import { html, useLayoutEffect, useRef } from "./vendor/preact-htm.js";
 import { classes, range } from "./draw.js";
@@ -11,9 +14,9 @@ import { language, linkTo, top } from "./server.js";
 
 const solutionOf = level => level.Solution.split("-");
 
-// harmCue returns a cue that makes the picture point out the lost write. The cue marks the log
-// entry of that write, and puts a note next to the node that answered the read without having the
-// entry.
+// harmCue returns the "cue" prop of Stage, which tells the picture of the cluster what to point
+// out. It highlights the log entry of the lost write. It also puts a note next to the node that
+// answered the final read, to say that this node lacks the write.
 function harmCue({ logs, lost, read }) {
   const entry = logs.flat().find(({ text }) => text === `x=${lost.new}`);
   const notes = `${nameOf(read.node)}: ${say("lacks", lost.new)}`;
@@ -59,7 +62,8 @@ function Loading({ phase, fraction }) {
   return html`<label class="wait">${say(phase)}<progress ...${amount} /></label>`;
 }
 
-// Brief shows the list of levels, the goal, and the rule with its code.
+// Brief shows the list of levels, the current level's goal, and the rule that the level removes,
+// with the code of that rule.
 function Brief({ level, isRestored, bestOf, on }) {
   const titleOf = level => say("level", levels.indexOf(level) + 1, level.Title);
   const code = { __html: $(`template[data-bug="${level.Bug}"]`).innerHTML };
@@ -89,9 +93,9 @@ function Brief({ level, isRestored, bestOf, on }) {
 const writesLeft = (level, moves) =>
   level.Writes - moves.filter(move => verbOf(move) === "write").length;
 
-// adviceOn chooses the advice to show above the buttons for the moves, and returns the key of its
-// text. The advice warns of obvious dead ends, for example that every node has saved the last
-// write.
+// adviceOn chooses the advice to show while the player picks a move, and returns the key under
+// which its text is translated. The advice warns of obvious dead ends. For example, the last write
+// cannot be lost once every node has saved it.
 function adviceOn({ run, level, moves, isMoving }) {
   if (isMoving) return "help";
   if (!run.legal) return "noMoves";
@@ -109,7 +113,8 @@ function adviceOn({ run, level, moves, isMoving }) {
   return run.breaks >= 0 ? "cracked" : "help";
 }
 
-// stalledAfter returns the IDs of the nodes whose disks are stalled. A crash ends a stall.
+// stalledAfter returns the IDs of the nodes whose disks have stopped saving after the given moves.
+// The move "stall" stops a node's disk until that node crashes.
 function stalledAfter(moves) {
   const isStillStalled = id => moves.lastIndexOf("stall" + id) > moves.lastIndexOf("crash" + id);
   return [...new Set(moves.flatMap(nodesOf))].filter(isStillStalled);
@@ -119,8 +124,9 @@ function stalledAfter(moves) {
 // "S1→S2".
 const signs = { talk: "↔", vote: "↔", split: "+", deliver: "→", drop: "→", beat: "→", tear: "→" };
 
-// movesWith returns all the moves that a verb can make in a cluster, whether they are legal or not.
-// A split ("+") halves four nodes, so naming the partner of S1 is enough.
+// movesWith returns all the moves with the given verb in a cluster of the given size, whether they
+// are legal or not. The verb "split" (shown as "+") divides four nodes into two pairs, so it is
+// enough to say which node is paired with node 1.
 function movesWith(verb, size) {
   if (verb === "all" || verb === "heal") return [verb];
 
@@ -199,7 +205,9 @@ function Menu({ run, phase, menu: { node, message, box }, on }) {
   `;
 }
 
-// Outcome takes the place of the moves once the level is won.
+// Outcome is shown instead of the buttons for the moves once the level is won. Depending on the
+// phase, it names the move that is being replayed, offers a button to continue, or shows the
+// result.
 function Outcome({ run, level, phase, moves, count, isWatching, boast, isCopied, bestOf, on }) {
   const button = (word, action, look) =>
     html`<button id=${word} class=${look} onclick=${action}>${say(word)}</button>`;
@@ -243,7 +251,7 @@ function Outcome({ run, level, phase, moves, count, isWatching, boast, isCopied,
   `;
 }
 
-// Ending lists the rules with the player's results, and says what to do next.
+// Ending lists each level with its rule and the player's best score, and says what to do next.
 function Ending({ bestOf, on }) {
   const guide = folder =>
     linkTo(`${top}${folder}/README${language === "en" ? "" : "." + language}.md`);
@@ -271,7 +279,7 @@ function Ending({ bestOf, on }) {
   `;
 }
 
-// Receipt shows the two requests that contradict each other, as the client saw them.
+// Receipt shows the acknowledged put and the later get that missed it, as the client saw them.
 function Receipt({ lost, read }) {
   return html`
     <div class="receipt">

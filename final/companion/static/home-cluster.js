@@ -1,5 +1,6 @@
 // This module gives the home page a cluster to talk to: either the one that is running, or a
-// recording of one. Both have the same four methods.
+// recording of one. Both have four methods: "watch" reports the cluster's status, "put" and "get"
+// run a command, and "act" does something to a member, such as killing it.
 
 import { ask, poll } from "./live-ask.js";
 
@@ -68,7 +69,7 @@ export const runningCluster = {
 };
 
 // recordedCluster returns a stand-in for the cluster, which replays responses recorded from a real
-// one. To make a new recording, run go test -run Record -record in the folder browser.
+// one. To make a new recording, run "go test -run Record -record" in final/companion/browser.
 export async function recordedCluster() {
   const response = await fetch(new URL("home-recording.json", import.meta.url));
   const { before, write, after, output } = await response.json();

@@ -1,6 +1,7 @@
-// This module decides where everything on the home page's map goes. On a wide screen the write
-// travels in a loop, out along the top row and back along the bottom row. On a narrow screen it
-// travels down a single column.
+// This module decides where everything goes on the home page's map, which is a diagram of the path
+// that the reader's write takes through a cluster. On a wide screen the write travels in a loop,
+// out along the top row and back along the bottom row. On a narrow screen it travels down a single
+// column.
 
 import { point, range } from "./draw.js";
 
@@ -38,7 +39,7 @@ export const entryWidth = 58;
 const terminalHeight = 80;
 const diskWidth = 74;
 
-// layout returns the View for a map of the given size.
+// layout returns the positions of all parts of a map of the given size, as a View.
 export function layout(width, height, followerCount) {
   const count = Math.max(0, followerCount);
   return width >= 900 ? layoutLoop(width, height, count) : layoutColumn(width, count);

@@ -1,14 +1,19 @@
-// This module draws the map on the home page from the state in home.js. The map has eight stations,
-// one for each lesson, and the write leaves a copy of itself at each station that it has passed.
+// This module draws the map on the home page from the state in home.js. The map is a diagram of the
+// path that the reader's write takes through a cluster. It has eight stations, one for each lesson.
+// A station is a place on that path, such as the log, the network or the disk, and the write leaves
+// a copy of itself at each one that it has passed.
+//
+// The timing comes from the write's trace, which is a list of hops. A hop records that one member
+// performed one step, such as "saved", at a certain time.
 
 import { html } from "./vendor/preact-htm.js";
 import { Cross, classes, fit, hue, range, widthOf } from "./draw.js";
 import { entryWidth } from "./home-layout.js";
 import { thing } from "./motion.js";
 
-// stations lists the stations in the order in which a write reaches them. A write reaches a station
-// at the hop of its trace that "step" names. The field "wire" is the CSS class of the arrow that
-// leads to the station.
+// stations lists the stations in the order in which a write passes them. The field "step" names the
+// hop at which the write arrives. The field "wire" is the CSS class of the arrow that leads to the
+// station.
 export const stations = {
   client: { lesson: 8, step: "sent" },
   server: { lesson: 7, step: "proposed", wire: "asked" },
@@ -21,8 +26,9 @@ export const stations = {
 };
 const order = Object.keys(stations);
 
-// progressOf reads the write's trace to find out what has happened by the time the write reaches
-// the given station. It returns that time as ms, and predicates about the stations and the members.
+// progressOf reads the write's trace to find out what has happened by the time the write arrives at
+// the given station. It returns that time in milliseconds, and functions that report whether the
+// write has passed a station, and how far each member has come with it.
 function progressOf({ write, station }) {
   const hops = write?.hops ?? [];
   const find = (step, member) => hops.find(hop => hop.step === step && hop.member === member);
@@ -54,9 +60,10 @@ function progressOf({ write, station }) {
   };
 }
 
-// seatsOf returns the member whose inner stations the map shows, which is normally the leader, and
-// the other members in the order in which they are drawn. After an election, the new leader trades
-// places with the member that received the write, and the rest stay where they are.
+// seatsOf decides where the members are drawn. One member, normally the leader, is drawn large with
+// stations inside it, and is returned as "inside". The others are returned in drawing order. After
+// an election, the new leader trades places with the member that received the write, and the rest
+// stay where they are.
 function seatsOf({ status, write }) {
   const named = name => status.members.find(member => member.name === name);
   const first = named(write?.member) ?? named(status.leader) ?? status.members[0];
@@ -65,8 +72,9 @@ function seatsOf({ status, write }) {
   return { inside, others: others.map(member => (member === inside ? first : member)) };
 }
 
-// markedStation returns the name of the station on the map to highlight. After the leader is killed,
-// it returns "majority" during the election, and "disk" once there is a new leader.
+// markedStation returns the name of the station to highlight. After the reader has killed the
+// leader, that is "majority" while the others vote, and then "disk", where the new leader has its
+// own copy of the write.
 function markedStation({ station, status, killed, read }) {
   if (read) return read.station;
   if (killed) return status.leader ? "disk" : "majority";
@@ -275,7 +283,7 @@ function Terminals({ write, killed, read, reached, view }) {
   `;
 }
 
-// Server draws the request that is waiting for its response.
+// Server draws the station "server", where the client's request waits for its response.
 function Server({ box, write, killed, read, reached, view, say }) {
   const isThere = killed ? read : reached("server");
   const isAnswered = killed ? read?.output !== undefined : reached("result");
@@ -294,7 +302,7 @@ function Server({ box, write, killed, read, reached, view, say }) {
   `;
 }
 
-// Earlier draws the entries that came before the write.
+// Earlier draws the last few entries that precede the write in the log.
 function Earlier({ box, write, view }) {
   const count = view.wide ? 3 : 2;
   const pitch = (view.leaderDisk.left - box.left) / count;
@@ -387,7 +395,7 @@ function Leader(props) {
   `;
 }
 
-// Follower draws a member below the network, with its copy of the write and its disk.
+// Follower draws a follower below the station "network", with its copy of the write and its disk.
 function Follower(props) {
   const { member, seat, write, hasReceived, hasSaved, view } = props;
   const { name } = member;

@@ -1,6 +1,10 @@
 // This module runs the home page, which is a tour in which the reader sends a put, watches it in
-// slow motion, kills the leader, and reads the key back. It owns the state. home-cluster.js talks
-// to the cluster, home-map.js draws the state, and motion.js animates each change.
+// slow motion, kills the leader, and reads the key back. The page shows a map of the cluster, on
+// which the put travels from one station, such as the log or the disk, to the next. A sentence
+// above the map says what is happening.
+//
+// This module owns the state. home-cluster.js talks to the cluster, home-map.js draws the state,
+// and motion.js animates each change.
 
 import { html, render } from "./vendor/preact-htm.js";
 import { $, recall } from "./page.js";
@@ -96,7 +100,8 @@ function catchUp() {
 
 // ---------- What the reader does ----------
 
-// perform runs one of the actions below, and reports its failure.
+// perform runs an action that the reader has asked for, such as killing the leader, and displays
+// the error if it fails. It does nothing while another action is under way.
 async function perform(action) {
   if (state.busy) return;
 
@@ -283,8 +288,9 @@ function Tour() {
   `;
 }
 
-// offerToContinue shows a link to the section at which the reader stopped. If that was the final
-// section of a walk, whose ID is "think", the link leads to the next page instead.
+// offerToContinue shows a link to the section at which the reader last stopped reading. The guided
+// readings of the code end with a section whose ID is "think". If the reader stopped there, the
+// link leads to the next page instead.
 function offerToContinue() {
   const [id, section] = recall("last")?.split("#") ?? [];
   const last = pages.findIndex(page => page.id === id);

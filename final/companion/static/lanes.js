@@ -1,4 +1,5 @@
-// This module draws the time strip, in which each node has a lane.
+// This module draws a timeline of a cluster, in which each node has a horizontal line, called its
+// lane. The component Lanes draws the times between "from" and "to" across "width" pixels.
 
 import { html, useMemo } from "./vendor/preact-htm.js";
 import { Cross, clamp, classes, fit, hue } from "./draw.js";
@@ -68,7 +69,8 @@ export function Lanes({ lanes, flights = [], labels = [], from, to, now, width }
   `;
 }
 
-// flightPaths merges the messages into one path per color, because a long run has thousands.
+// flightPaths returns SVG paths that draw each message (a flight) as a line from its sender's lane
+// to its receiver's. It merges the lines into one path per color, because there can be thousands.
 function flightPaths(flights, x, y) {
   const paths = {};
   for (const flight of flights) {
@@ -94,8 +96,8 @@ function Lane({ lane, x, y }) {
   `;
 }
 
-// LaneLabel draws a label above the lanes, shortened so that it stops before the x coordinate end.
-// If label.pin is set, a line across all lanes marks that time.
+// LaneLabel draws a label above the lanes, shortened so that it stops before the x coordinate
+// "end". The optional field label.pin is a time to mark with a line across all lanes.
 function LaneLabel({ label, x, end, bottom }) {
   const left = x(label.at);
   const text = fit(label.text, end - left - 10);

@@ -9,8 +9,9 @@ const pollTimeoutMillis = 10_000;
 // A Refusal is an error that the server reported. Its message is meant for the reader.
 export class Refusal extends Error {}
 
-// ask requests a path under /members/ and returns the Response. It throws a Refusal if the server
-// rejects the request, and some other error if the server cannot be reached.
+// ask requests a path under /members/ and returns the Response. If the server rejects the request,
+// ask throws a Refusal, which is an Error with the server's message. If the server cannot be
+// reached, it throws some other error.
 export async function ask(path, parameters, options) {
   const response = await request("/members/" + path, { lang: language, ...parameters }, options);
   if (!response.ok) throw new Refusal(await response.text());

@@ -1,5 +1,10 @@
-// This module is the console of the live page. It sends each line to the cluster as it was typed;
-// the parser is in final/cmd/cluster/request.go.
+// This module is the console of the live page, which shows the running cluster either now or at a
+// past moment. The console sends each line to the cluster as it was typed; the parser is in
+// final/cmd/cluster/request.go.
+//
+// The function "change" updates the page's state. Its argument, also called a change, is either an
+// object with the fields to replace, or a function that computes that object from the current
+// state.
 
 import { html, useLayoutEffect, useRef } from "./vendor/preact-htm.js";
 import { ask, Refusal } from "./live-ask.js";
@@ -26,8 +31,8 @@ const examples = [
 
 // ---------- Running a command ----------
 
-// noRequest is a change of the page's state that returns to the present, and forgets the request
-// and the value that the reader had chosen.
+// noRequest is a change that makes the page show the present again, and deselects the request and
+// the stored value that the reader was examining.
 export const noRequest = {
   at: null,
   traceID: null,
@@ -37,7 +42,7 @@ export const noRequest = {
   revision: null,
 };
 
-// printed returns a change of the page's state that adds a Line to the scrollback.
+// printed returns a change that adds a line to the console's scrollback.
 function printed(line) {
   return ({ lines }) => {
     const id = (lines.at(-1)?.id ?? 0) + 1;
@@ -59,8 +64,9 @@ async function* repliesOf(response) {
   }
 }
 
-// runCommand sends a command to a member, or to the leader if member is null, and shows its result
-// and its path. It returns the command's output, or null if the command has failed.
+// runCommand sends a command to a member, or to the leader if member is null. It prints the result,
+// and makes the page show the request's path through the cluster. It returns the command's output,
+// or null if the command has failed.
 export async function runCommand(text, member, change) {
   change({ sending: true, problem: "", at: null });
   change(printed({ kind: "typed", text, member }));
@@ -82,7 +88,8 @@ export async function runCommand(text, member, change) {
   }
 }
 
-// printEvents prints the events of a watch, and lists the watch for as long as it runs.
+// printEvents prints the events of a watch as they arrive. Until the watch ends, it appears in the
+// console's list of running watches.
 async function printEvents(replies, watch, change) {
   change(({ watches }) => ({ watches: [...watches, watch] }));
 

@@ -1,5 +1,6 @@
 // This module offers three experiments on the live page, and guides the reader through them. An
 // experiment does only what the reader could do by hand, with the console and the members' buttons.
+// Each experiment is a series of steps that concern one member, its subject.
 
 import { html, useEffect, useRef } from "./vendor/preact-htm.js";
 import { $ } from "./page.js";
@@ -8,8 +9,8 @@ import { noRequest, runCommand } from "./live-console.js";
 import { say, Walk } from "./live-parts.js";
 
 /**
- * Each experiment is about one member, its subject. Its texts in live.go are named after it: the
- * text "stale0" comes before the first step of "stale", and one more text follows the last step.
+ * The texts of an experiment are in live.go, and are named after it: the text "stale0" comes before
+ * the first step of "stale", and one more text follows the last step.
  *
  * @typedef {object} Step
  * @property {string} [action] What to do to the subject first.
@@ -52,7 +53,8 @@ function isReady({ members, leader }) {
   return Boolean(leader) && members.length >= 3 && members.every(isHealthy);
 }
 
-// subjectOf returns the name of a member that currently has the role that an experiment needs.
+// subjectOf picks the subject for the named experiment, and returns that member's name. It picks
+// the leader or a follower, whichever the experiment needs.
 function subjectOf(name, { members, leader }) {
   if (experiments[name].role === "leader") return leader;
   return members.findLast(member => member.name !== leader).name;
@@ -108,7 +110,8 @@ function Sketch({ role, steps }) {
   `;
 }
 
-// Guide explains the current step of the running experiment, and has a button that performs it.
+// Guide explains the current step of the running experiment, and has a button that performs it. If
+// the step's command does not print the expected output, Guide says so and stays at that step.
 export function Guide({ state, change, onAct }) {
   const { experiment } = state;
   const { name, subject, position, isRunning, isUnexpected } = experiment;

@@ -34,9 +34,9 @@ const minRowHeight = 50;
 const minSpacing = 56;
 const capsuleRadius = 12;
 
-// Keys draws the keys of one member, and highlights and explains the value that chosen.key and
-// chosen.revision identify. If the reader has chosen none, it uses the value at the revision
-// "made", which is the revision that the traced request created.
+// Keys draws the keys of one member. It highlights and explains the value that the reader has
+// chosen, which chosen.key and chosen.revision identify. The default is the value written by the
+// request whose path the page shows. The prop "made" is the revision of that write.
 export function Keys({ view, isPast, chosen, made, onChoose }) {
   const member = memberToShow(view, chosen.member);
   const keyspace = member?.inside.keyspace;

@@ -1,5 +1,6 @@
-// This module draws the members of the live cluster: their ring, their logs, and the buttons that
-// inject faults.
+// This module draws the members of the live cluster: a ring with the heartbeats between them, a row
+// for each member's log, and the buttons that inject faults. The field member.inside holds a
+// member's log and election timer. It is null if the member has not reported them.
 
 import { html, useEffect, useState } from "./vendor/preact-htm.js";
 import { fit, hue, Sized } from "./draw.js";
@@ -30,8 +31,9 @@ const namesWidth = 88;
 // per second.
 const heartbeatMillis = 1000;
 
-// ownEntries maps the entries that the cluster writes by itself to the names of their labels. See
-// explain in final/cmd/cluster/inside.go.
+// ownEntries lists the entries that the cluster writes by itself. It maps the text of each to the
+// name under which say() finds its label. The texts come from the function explain in
+// final/cmd/cluster/inside.go.
 const ownEntries = new Map([
   ["conf change", "entryMembers"],
   ["no-op", "entryElected"],
@@ -57,8 +59,8 @@ function layout(count) {
   };
 }
 
-// Members draws the ring of members, their logs, and their buttons. It highlights the log entry at
-// index, and the member that the prop "chosen" names. Without onAct, the buttons are disabled.
+// Members draws the ring of members, their logs, and their buttons. The props "index" and "chosen"
+// select the log entry and the member to highlight. Without onAct, the buttons are disabled.
 export function Members({ view, index, chosen, isMoving, onChoose, onAct }) {
   const { members } = view;
   const { rowHeight, height, ringWidth } = layout(members.length);
@@ -89,8 +91,8 @@ export function Members({ view, index, chosen, isMoving, onChoose, onAct }) {
   `;
 }
 
-// useHeartbeat returns how far the heartbeats have traveled, from 0 to 1. While they are moving, it
-// redraws the calling component in every frame.
+// useHeartbeat returns how far the heartbeats have traveled, from 0 to 1. While isMoving is set, it
+// redraws the calling component each time the browser repaints the screen.
 function useHeartbeat(isMoving) {
   const [progress, setProgress] = useState(0.7);
 
@@ -133,8 +135,8 @@ function MemberRing({ members, chosen, isMoving, ...ring }) {
   return html`<${Ring} ...${{ nodes, messages, cuts }} ...${ring} />`;
 }
 
-// lastBootstrapIndex returns the index just before the first entry from a client in any log, or the
-// highest index if there is no such entry. The cluster wrote the entries up to there by itself.
+// lastBootstrapIndex returns the index up to which the logs hold only entries that the cluster
+// wrote by itself. If no log has an entry from a client, that is the highest index.
 function lastBootstrapIndex(view) {
   const entries = view.members.flatMap(member => member.inside?.entries ?? []);
   const fromClients = entries.filter(entry => !ownEntries.has(entry.text));
@@ -190,9 +192,9 @@ function MemberLogs({ view, index, width, height, rowHeight }) {
   `;
 }
 
-// rowOf returns a member's row for Logs. The members are polled one after another, so the commit
-// index or the matchIndex can be newer than the member's log. Both are therefore capped at the end
-// of the log.
+// rowOf converts a member to a LogRow (see logs.js). The members are polled one after another, so
+// the commit index or the matchIndex can be newer than the member's log. Both are therefore capped
+// at the end of the log.
 function rowOf(member, view) {
   const row = {
     name: member.name,
@@ -228,7 +230,8 @@ function shortLabel(text) {
   return text.replace(/ \S*\/(?=[^/]+$)/, " ");
 }
 
-// Remark explains the empty part of a row: either the log is unknown, or the member is behind.
+// Remark writes a note in the empty part of a member's row. The note says why the log is unknown,
+// or how many entries an unreachable member is missing.
 function Remark({ member, view, y, width }) {
   if (!member.inside) {
     let reason = "";

@@ -1,4 +1,5 @@
-// This module holds what the parts of the live page share: their texts and their links to walks.
+// This module holds what the parts of the live page share: their texts and their links to walks. A
+// walk is a page that leads the reader through the code for one topic. It has an ID such as "2.2".
 
 import { html } from "./vendor/preact-htm.js";
 import { $ } from "./page.js";
@@ -7,7 +8,8 @@ import { linkTo } from "./server.js";
 
 export const { words, walks, hasSources, canRecord } = JSON.parse($("main").dataset.given);
 
-// say returns a text from liveWords in live.go, with each %s replaced by the next value.
+// say returns the text with the given name, with each %s replaced by the next value. The texts are
+// defined by the variable liveWords in live.go.
 export const say = (name, ...values) => words[name].replace(/%s/g, () => values.shift());
 
 // messageOf returns what to tell the reader about a request to the cluster that has failed.

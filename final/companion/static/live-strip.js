@@ -1,5 +1,8 @@
-// This module draws the last minute of the cluster, with a lane for each member. The strip is also
-// the slider with which the reader goes back to an earlier moment. All times are in milliseconds.
+// This module draws the strip, a chart of the last minute of the cluster with a horizontal lane for
+// each member. The strip is also a slider, whose handle the reader drags to go back to an earlier
+// moment. All times are in milliseconds.
+//
+// The parameter "timeline" describes the request whose path the page shows, if there is one.
 
 import { html } from "./vendor/preact-htm.js";
 import { fit, Icon, Sized } from "./draw.js";
@@ -10,8 +13,7 @@ import { isSite } from "./server.js";
 const minDuration = 20_000;
 const icons = { resume: "M4.5 3l6 4-6 4z", pause: "M4.5 3v8M9.5 3v8" };
 
-// Strip draws the lanes with a handle at the time "at", or at the present if "at" is null. The
-// timeline belongs to the request that is being followed, if there is one.
+// Strip draws the lanes with a handle at the time "at", or at the present if "at" is null.
 export function Strip({ strip, at, timeline, onTime, onPause }) {
   const now = at || strip.to;
   const action = at ? "resume" : "pause";
@@ -68,13 +70,13 @@ export function Strip({ strip, at, timeline, onTime, onPause }) {
   `;
 }
 
-// eventsOf returns the events that get a label on the strip, in chronological order. They include
-// the log entry of the request that is being followed.
+// eventsOf returns the events that get a label on the strip, in chronological order. If the request
+// in the timeline wrote a log entry, that entry is one of the events.
 function eventsOf(strip, timeline) {
   const events = [...strip.events];
   if (timeline?.index && timeline.at >= strip.from) {
-    // The server notices other events up to 250 ms late. Without the same delay, an entry could
-    // appear before the election of the leader that appended it.
+    // The server notices the other events up to 250 ms late, so delay the entry by 250 ms too.
+    // Otherwise it could appear before the election of the leader that appended it.
     const at = timeline.at + 250;
     events.push({
       at,
@@ -98,7 +100,7 @@ function spreadOut(events, strip, millisPerPixel) {
   return labels;
 }
 
-// roomFor returns a width at which fit does not shorten the text.
+// roomFor returns a width, in pixels, at which the function fit leaves the text unshortened.
 function roomFor(text) {
   let width = 8;
   while (fit(text, width) !== text) width += 8;

@@ -1,6 +1,11 @@
-// This module draws the path of one request through the live cluster as a waterfall. Time runs from
-// left to right, to scale, and each layer of each member has a row. The caption links the chosen
-// hop to its line of code and to the walk that explains it.
+// This module draws the path of one request through the live cluster as a waterfall chart. Time
+// runs from left to right, to scale. Each layer of each member, such as gRPC, raft or the WAL, has
+// a row.
+//
+// A hop is a point in the code that the request passed, and is drawn as a mark in its layer's row.
+// A link joins two hops, with a bar for a disk write or an arrow for a message. The caption leads
+// from the chosen hop to its line of code, and to the walk (a guided tour of the code) that
+// explains it.
 
 import { html } from "./vendor/preact-htm.js";
 import { hue, pressable, range, Sized } from "./draw.js";
@@ -187,8 +192,9 @@ function RowNote({ row, timeline, grid }) {
   return html`<text x=${x + 14} y=${y + 4.5} class="soft clear">${text}</text>`;
 }
 
-// durationNote returns the client's total time, or the time of a disk write whose bar is too short
-// to show it. For other rows it returns "".
+// durationNote returns the duration to add to a row's note, in parentheses. In the client's row,
+// that is the total time of the request. In a row with a disk write, it is the time of the write,
+// unless the write's bar is long enough to show it. In all other cases, the result is "".
 function durationNote(row, timeline, points) {
   const isClient = row === clientRow;
   const link = timeline.links.find(
@@ -202,8 +208,9 @@ function durationNote(row, timeline, points) {
   return ` (${formatMillis(to.ms - from.ms)})`;
 }
 
-// AppendNote says that the leader appends and sends in parallel. The note goes between the first
-// request to a follower and the commit, and is omitted if there is no room.
+// AppendNote says that the leader appends the entry to its log and sends it to the followers in
+// parallel. The note goes between the first request to a follower and the commit, and is omitted if
+// there is no room.
 function AppendNote({ timeline, points }) {
   const committed = points[timeline.hops.findIndex(hop => hop.step === "committed")];
   const sent = points[timeline.links.find(link => link.kind === "request")?.from];
@@ -211,7 +218,8 @@ function AppendNote({ timeline, points }) {
   return html`<text x=${sent.x + 12} y=${sent.y + 4.5} class="soft clear">${say("appends")}</text>`;
 }
 
-// HopMark draws a hop as a tick, or as a log entry where the entry is appended or committed.
+// HopMark draws a hop as a short vertical line. A hop that appends or commits the log entry is
+// drawn as a small box instead.
 function HopMark({ hop, point, onPress }) {
   let shape = html`<path class=${hop.step === "stored" ? "drawn" : "thin"} d="M0 -5v10" />`;
   if (hop.step === "appended") {
@@ -233,8 +241,9 @@ function HopMark({ hop, point, onPress }) {
   `;
 }
 
-// Link connects two hops. A request leaves its row first and then runs along the receiver's row. A
-// reply runs along the sender's row and turns at the end.
+// Link connects two hops. A wait is a horizontal line, and a disk write is a bar. A request is an
+// arrow that first goes to the receiver's row and then runs along it. A reply is an arrow that runs
+// along the sender's row and turns toward the receiver at the end.
 function Link({ kind, from, to }) {
   const length = to.x - from.x;
   const direction = Math.sign(to.y - from.y);

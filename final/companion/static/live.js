@@ -1,7 +1,12 @@
 // This module runs the live page, which shows the running cluster either now or at some moment in
 // the last minute. It owns the state. The parts of the page are drawn by live-members.js,
-// live-console.js, live-experiments.js, live-timeline.js, live-keys.js and live-strip.js. All
-// times are in milliseconds since 1970.
+// live-console.js, live-experiments.js, live-timeline.js, live-keys.js and live-strip.js. All times
+// are in milliseconds since 1970.
+//
+// The page polls the server for a view, which describes the cluster at one moment. A view includes
+// the strip, a chart of the last minute that also serves as a slider. The page can also follow one
+// request. It then shows a waterfall, which is a timeline of the request's hops: the points in the
+// code that the request passed.
 
 import { html, render, useEffect, useReducer } from "./vendor/preact-htm.js";
 import { $, onKey } from "./page.js";
@@ -111,7 +116,7 @@ function stepHop(state, by) {
 
 // ---------- Actions ----------
 
-// loadWaterfall fetches the timeline of a request.
+// loadWaterfall fetches the waterfall of a request, and stores it in the state.
 async function loadWaterfall(traceID, change) {
   let result;
   try {
@@ -137,8 +142,8 @@ async function actOnMember(member, action, change) {
   }
 }
 
-// toggleRecording starts recording which lines of code the members execute. If a recording is under
-// way, it stops it and opens the page that shows those lines.
+// toggleRecording starts recording which lines of code the members execute. If a recording is
+// already under way, toggleRecording ends it and opens the page that shows those lines.
 async function toggleRecording(isRecording, change) {
   try {
     await ask("record", isRecording ? { stop: "" } : {}, { method: "POST" });

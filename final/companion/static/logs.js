@@ -1,4 +1,6 @@
-// This module draws the logs of several nodes, aligned by index.
+// This module draws the logs of several nodes, with a row for each node and a column for each
+// index. An entry is normally a box with a label. When there is too little room, old entries are
+// drawn as ticks, which are thin bars without a label.
 
 import { html } from "./vendor/preact-htm.js";
 import { Cross, Drum, clamp, classes, fit, hue, range } from "./draw.js";
@@ -33,11 +35,11 @@ import { thing } from "./motion.js";
 // logsHeadingHeight is the height of the line of indexes above the first log.
 export const logsHeadingHeight = 24;
 
-// entryName returns the name by which motion.js knows an entry in the log of the named node.
+// entryName returns the name that identifies a log entry in animations (see motion.js). The
+// parameter "name" is the name of the node whose log holds the entry.
 export const entryName = (name, entry) => `entry ${name} ${entry.index}/t${entry.term}`;
 
-// tickWidth is the width of a column of ticks. A tick is a thin bar without a label, which stands
-// for an old entry when there is no room for its box.
+// tickWidth is the width of a column of ticks.
 export const tickWidth = 12;
 
 /**
@@ -128,7 +130,8 @@ export function layoutLogs(props) {
   };
 }
 
-// MarkedColumn highlights one index, with a single band for each run of adjacent marked rows.
+// MarkedColumn highlights the column of marked.index in the rows that marked.rows lists, or by
+// default in all rows. Adjacent rows share a single rectangle.
 function MarkedColumn({ marked, rows, grid }) {
   const { index } = marked;
   const markedRows = marked.rows ?? range(0, rows.length);
@@ -144,7 +147,8 @@ function MarkedColumn({ marked, rows, grid }) {
   });
 }
 
-// LogEnd draws what follows a log: a cross if it is broken, and its remark if there is room.
+// LogEnd draws what follows the last column of a row: a cross if row.broken is set, and the text
+// row.remark if there is room for it.
 function LogEnd({ row, y, grid }) {
   const cross =
     row.broken && html`<${Cross} x=${Math.min(grid.end + 8, grid.room)} y=${y} r=${6} />`;
@@ -163,8 +167,8 @@ function LogEnd({ row, y, grid }) {
   `;
 }
 
-// TickTerms writes the term above the entries that are drawn as ticks (thin bars). It labels the
-// first tick of each term, unless the term has only one tick and so leaves no room for the label.
+// TickTerms writes the term above the entries that are drawn as ticks. It labels the first tick of
+// each term, unless the term has only one tick and so leaves no room for the label.
 function TickTerms({ entries, grid }) {
   return entries.map(({ index, term }, i) => {
     const beginsTerm = index === grid.first || entries[i - 1]?.term !== term;
@@ -176,8 +180,8 @@ function TickTerms({ entries, grid }) {
   });
 }
 
-// FirstTickIndex writes the index above the first entry that is drawn as a tick (a thin bar),
-// provided that the ticks together are wide enough for the label.
+// FirstTickIndex writes the index above the first entry that is drawn as a tick, provided that the
+// ticks together are wide enough for the label.
 function FirstTickIndex({ grid }) {
   if (grid.firstBox - grid.first <= 3) return null;
   return html`<text y="16" class="axis">${grid.first > 1 && "… "}${grid.first}</text>`;
@@ -236,7 +240,7 @@ function Log({ row, y, grid }) {
   `;
 }
 
-// Snapshot draws a single box in the place of all the entries up to last.
+// Snapshot draws a single box in the place of the compacted entries, which end at the index "last".
 function Snapshot({ row, last, grid }) {
   const width = grid.x(last + 1) - 2 * grid.halfGap(last);
   return html`
@@ -248,7 +252,8 @@ function Snapshot({ row, last, grid }) {
   `;
 }
 
-// Entry draws a log entry as a tick, as a box with a plain label, or as a box with term and text.
+// Entry draws a log entry as a tick or as a box. A box shows the label entry.plain if there is one,
+// and otherwise the entry's term and text.
 function Entry({ entry, grid }) {
   const x = grid.x(entry.index);
   const look = `${entry.state} ${hue(entry.term)}`;
@@ -268,8 +273,8 @@ function Entry({ entry, grid }) {
     `;
   }
 
-  // The text goes to the right of the term if it fits there, and otherwise below it. In a box that is
-  // too low for that, the text takes the place of the term, which the color still shows.
+  // The text goes to the right of the term if it fits there, and otherwise below it. In a box that
+  // is too low for that, the text takes the place of the term, which the color still shows.
   const term = entry.term ? "t" + entry.term : "";
   const text = entry.text ?? "";
   const besideTerm = fit(text, width - 14 - 8 * term.length);

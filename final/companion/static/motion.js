@@ -1,10 +1,15 @@
-// This module animates the change from one frame of a picture to the next. It is the only
-// mechanism for that, and it knows nothing about any particular drawing.
+// This module animates the change from one frame of a picture to the next. A frame is the still
+// picture for one step of a story, and the stage is the HTML element that holds the picture. This
+// module is the only mechanism for such animations, and it knows nothing about any particular
+// drawing.
 //
 // A drawing is a pure function of one frame. It takes part by naming the things that can move (see
 // the function thing). This module compares the two frames, moves those things, and cross-fades
 // everything else. It works on copies that cover the real picture until the motion is over, so the
 // real picture is always in its final state, for the mouse and for screen readers alike.
+//
+// An effect is a pair of an element and the keyframes that animate it. Things move in turns: those
+// with the same option "turn" move together, after those with a lower number have arrived.
 
 /**
  * thing returns the attributes that name a shape or a group, as in
@@ -129,8 +134,8 @@ export function stopGliding(stage) {
 
 // ---------- Comparing two frames ----------
 
-// thingsIn finds the elements of a picture that were named with the function thing. It maps each
-// name to the element, its options, and the position of its first shape.
+// thingsIn finds the elements of a picture that were named by calling thing(). It maps each name to
+// the element, the options that were passed to thing(), and the position of its first shape.
 function thingsIn(picture) {
   const origin = picture.getBoundingClientRect();
   const zoom = picture.currentCSSZoom ?? 1;
@@ -162,8 +167,8 @@ function sizeOf({ shape }) {
   return { width: shape.width.baseVal.value + "px", height: shape.height.baseVal.value + "px" };
 }
 
-// slide returns the effects that move and resize a thing that is in both frames. Each effect is a
-// pair of an element and its keyframes. The list is empty if the thing keeps its position and size.
+// slide returns the effects that move and resize a thing that is in both frames. The list is empty
+// if the thing keeps its position and size.
 function slide(before, after, offset) {
   const effects = [];
 
@@ -201,8 +206,9 @@ const hiddenBeforeGrowing = {
   up: "inset(100% -9px -9px -9px) fill-box",
 };
 
-// enter returns the effects for a thing that is only in the later frame. The thing travels in along
-// the points in origin, if there are any. Otherwise it grows, if its option "grows" is set.
+// enter returns the effects for a thing that is only in the later frame. If "origin" is given, it
+// is a list of points along which the thing travels to its position. Otherwise the thing grows in
+// place, provided that its option "grows" is set.
 function enter(newcomer, origin) {
   const { element, grows } = newcomer;
   const appear = [element, [{ opacity: 0 }, { opacity: 1, offset: 0.05 }, { opacity: 1 }]];
@@ -213,9 +219,10 @@ function enter(newcomer, origin) {
   return [appear, [element, { clipPath }]];
 }
 
-// plan compares the things in two frames. It returns a journey for each thing that travels out of
-// the picture (leaving), and for each that moves or appears (coming). A journey has the name of its
-// thing and a list of effects. A coming journey also has a turn, which orders it among the others.
+// plan compares the things in two frames, and returns two lists of journeys. The list "leaving" is
+// for things that travel somewhere and then disappear. The list "coming" is for things that move or
+// appear. A journey has the name of its thing and a list of effects. A coming journey also has the
+// turn in which it takes place.
 function plan(before, after) {
   function pointsOf(route) {
     if (typeof route !== "string") return route;
@@ -255,20 +262,21 @@ function plan(before, after) {
 
 // ---------- Timing ----------
 
-// The turns of one motion together take at most maxTrips times the duration --trip in look.css. If
-// there are more turns than that, each is shortened.
+// A turn normally lasts for one trip, which is the duration --trip in look.css. If a motion has
+// more than maxTrips turns, they are shortened so that together they last for maxTrips trips.
 const maxTrips = 3;
 
-// backdropOf returns the data-backdrop attributes of a picture. A drawing changes one of them when
-// it rearranges its stage. The earlier frame then fades immediately, because things would otherwise
-// travel across a picture that they do not belong to.
+// backdropOf joins the values of a picture's data-backdrop attributes into one string. A drawing
+// changes such a value to signal that its layout has changed. The earlier frame then fades
+// immediately, because things would otherwise travel across a layout that they do not belong to.
 function backdropOf(picture) {
   return [...picture.querySelectorAll("[data-backdrop]")].map(g => g.dataset.backdrop).join();
 }
 
 // start begins the animations and returns them. They all have the same end time, so that they can
-// also be played backward. The layers earlier and later are copies of the two frames. The layer
-// lifted is a second copy of the later frame, in which only the moving things are visible.
+// also be played backward. The arguments "earlier" and "later" are copies of the two frames. The
+// argument "lifted" is a second copy of the later frame, in which only the moving things are
+// visible.
 function start(earlier, later, lifted) {
   const before = thingsIn(earlier);
   const after = thingsIn(lifted);

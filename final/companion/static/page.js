@@ -33,8 +33,8 @@ export function remember(key, value) {
 }
 
 // onKey binds a key, such as "j" or "ArrowLeft", to an action. The key works only while the focus
-// is inside the element "within". It is left alone if the focused element needs it, as a text field
-// does.
+// is inside the element "within". The action does not run if the focused element needs the key
+// itself, as a text field does.
 export function onKey(key, action, within = window) {
   let owners = "input:not([type=checkbox]), textarea, select, dialog";
   if (key === " " || key === "Enter") owners += ", a, button, summary, input";
@@ -61,8 +61,9 @@ function setUpTheme() {
   };
 }
 
-// setUpLiveTab makes the tab of the live cluster lead back to the request that the reader was
-// following, if that was recent. A request is identified by the time at which it was sent.
+// setUpLiveTab sets up the top bar's link to the page of the live cluster. When the reader leaves
+// that page, it remembers which request was on display. On other pages, it makes the link lead back
+// to that request, if the request is recent. A request's traceID is the time at which it was sent.
 function setUpLiveTab() {
   const maxAgeMillis = 10 * 60 * 1000;
   const tab = $("#to-live");
@@ -125,8 +126,9 @@ export function addCopyButton(block) {
   };
 }
 
-// setUpLazyDialog makes a control and a key open a dialog. The module that fills the dialog is not
-// loaded until then, which keeps the first load of a page small.
+// setUpLazyDialog opens a dialog whenever the reader clicks the given control or presses the given
+// key. The module that fills the dialog is not loaded until then, which keeps the first load of a
+// page small.
 function setUpLazyDialog({ dialog, control, key, module }) {
   const status = $("[role=status]", dialog);
 

@@ -1,6 +1,9 @@
-// This module draws the pane from the state in player.js: a sentence, the picture, and the playback
-// controls. The picture is either a run of Raft (see raftpane.js) or a frame of a scene, which one
-// of the modules in drawings/ draws.
+// This module draws the pane, which is the part of a page that holds a sentence, a picture, and the
+// playback controls. It draws them from the state in player.js.
+//
+// The picture shows one step of a run. A run is either a simulation of Raft (see raftpane.js) or a
+// recorded example, called a scene. The steps of such a recording are called frames, and one of the
+// modules in drawings/ draws them. A cue is a link in the page's text that selects a step.
 
 import { html } from "./vendor/preact-htm.js";
 import { Icon, Sized, classes } from "./draw.js";
@@ -80,8 +83,9 @@ function LoadFailure({ problem, say, on }) {
   `;
 }
 
-// Words shows the sentence for the current step. Below the sentence is an error message if there is
-// one, and otherwise a longer explanation.
+// Words shows a sentence about the current step. If a cue selected the step, the sentence is the
+// text of that cue. Below the sentence is an error message if there is one, and otherwise a longer
+// explanation.
 function Words(props) {
   const { run, step, cue, heading, playing, planted, say } = props;
   const problem = props.problem || (run.full && step === run.steps.length - 1 && say("full"));
@@ -139,7 +143,7 @@ function Choices(props) {
   `;
 }
 
-// Frame draws the current frame with the scene's Drawing.
+// Frame draws the current frame with run.Drawing, which is the scene's component from drawings/.
 function Frame({ run, step, cue, say, on }) {
   const { sentence, state } = run.steps[step];
   const states = run.steps.map(frame => frame.state);

@@ -1,11 +1,22 @@
-// This module plays a picture, either next to a walk or as the playground. It owns the state and
-// everything that changes it: the URL, the keyboard, and the cues of the walk. After each change,
-// pane.js draws the state, motion.js animates the difference, and code.js shows the matching code.
+// This module plays a picture, either next to a walk (a guided tour of the code) or on the
+// playground, a page where the reader experiments with Raft. It owns the state and everything that
+// changes it: the URL, the keyboard, and the cues of the walk. After each change, pane.js draws the
+// state, motion.js animates the difference, and code.js shows the matching code.
 //
-// A place identifies a run, which is either a simulation of Raft or the recorded frames of a scene.
-// An act is a command that the reader adds to a simulation, such as crashing a node. Package
-// playground lists the parts of a place. A scene is loaded whole. A cluster that runs on its own
-// has no end, so only a window of its steps is loaded, which moves along with the reader.
+// The picture shows one step of a run. A run is either a simulation of Raft or a fixed recording. A
+// scene is a prepared run with a name; if it is a simulation, a script drives it. Some scenes have
+// a planted bug, which breaks a rule on purpose to show why the rule is needed. A cue is a link in
+// the walk's text that names a scene and a step. The picture goes there when the reader scrolls to
+// the cue or clicks it.
+//
+// A place is the set of URL parameters that identifies a run; package playground lists them. An act
+// is a command that the reader adds to a simulation, such as crashing a node. The acts are kept in
+// place.do.
+//
+// A simulation advances in moves, such as a clock tick or the delivery of a message, and records a
+// step for each. A scene is loaded whole. A cluster that runs on its own has no end, so only a
+// window of its steps is loaded, which follows the reader. Steps are numbered from the start of
+// that window, whereas moves are counted from the start of the simulation.
 
 import { $, $$, onKey } from "./page.js";
 import { html, render } from "./vendor/preact-htm.js";
@@ -21,7 +32,7 @@ const main = $("main");
 const pane = $("#pane");
 const cues = $$(".cue");
 
-// The server embeds these values in the page; see the type pane in cues.go. On the playground,
+// The server embeds these values in the page; see the Go type "pane" in cues.go. On the playground,
 // firstCue is not set.
 const { words, scenes, first: firstCue, bugs } = JSON.parse($("#given").dataset.given);
 
@@ -57,12 +68,12 @@ let state = {
 // until the reader does something, because the browser scrolls by itself when it opens a page.
 let pinned = false;
 
-// moveCount numbers the reader's moves, so that a response or a motion that is still under way can
-// tell that it has been superseded.
+// moveCount numbers the changes of the picture, so that a response or an animation that is still
+// under way can tell that it has been superseded.
 let moveCount = 0;
 
-// beginMove stops any motion. It returns a function that reports whether this move is still the
-// latest.
+// beginMove begins a change of the picture (not a move of the simulation), and stops any animation.
+// It returns a function that reports whether this change is still the latest.
 function beginMove() {
   moveCount++;
   const ticket = moveCount;
@@ -70,7 +81,8 @@ function beginMove() {
   return () => ticket === moveCount;
 }
 
-// say returns the text for a key, with each {} replaced by the next value.
+// say returns the text with the given name, with each {} replaced by the next value. The current
+// run's own texts take precedence over the page's.
 function say(key, ...values) {
   const text = state.run?.words?.[key] ?? words[key];
   return text?.replace(/{}/g, () => values.shift());
@@ -88,9 +100,10 @@ function isShowing(cue) {
 const hiddenParts = new CSSStyleSheet();
 document.adoptedStyleSheets = [hiddenParts];
 
-// hideParts hides the parts of the picture that the text has not introduced, unless the reader is
-// exploring the picture. A cue names parts by their CSS classes: "+term" is hidden until the reader
-// reaches that cue, and "-match" is hidden on the whole page. See Parts in walk.Cue.
+// hideParts hides the parts of the picture that the text has not introduced yet. It hides nothing
+// while the reader is moving the picture by hand (state.exploring). A cue names parts by their CSS
+// classes: "+term" is hidden until the reader gets to that cue, and "-match" is hidden on the whole
+// page. See the field Parts of walk.Cue.
 function hideParts() {
   const reached = cues.indexOf(state.chosen);
   const hiddenBy = (cue, i) =>
@@ -151,8 +164,8 @@ function writeAddress() {
 
 let addressTimer;
 
-// writeAddressSoon waits for a pause in the changes, because browsers limit how often a page may
-// change its URL.
+// writeAddressSoon writes the state to the URL once the changes pause, because browsers limit how
+// often a page may change its URL.
 function writeAddressSoon() {
   clearTimeout(addressTimer);
   addressTimer = setTimeout(writeAddress, 80);
@@ -177,9 +190,9 @@ function readAddress() {
 
 const retryMillis = 2000;
 
-// open loads the run that place identifies, if necessary, and shows the given step. The default is
-// the step of the reader's last command, or the step at which the run goes wrong. It reports
-// whether the run could be shown. The options are:
+// open loads the run that the given place identifies, if necessary, and shows the given step. If no
+// step is given, it shows the one that the recording suggests (run.start), such as the step of the
+// reader's last act. It reports whether the run could be shown. The options are:
 //
 //   moves        Choose the step by its number of moves instead.
 //   playing      Continue playback from that step.
@@ -204,7 +217,7 @@ async function open(place, step, options = {}) {
     if (recording.drawing) run = { ...recording, fixed: true, start: 0, labels: [] };
     else run = prepare(recording, say);
 
-    // Entering or leaving a branch adds to the history, so that the Back button undoes it.
+    // A change to the acts adds to the browser's history, so that the Back button undoes it.
     clearTimeout(addressTimer);
     if (!fromAddress && (place.do || "") !== (state.place.do || "")) {
       writeAddress();
@@ -234,8 +247,8 @@ async function open(place, step, options = {}) {
   return true;
 }
 
-// load fetches the recording at a place, along with its Drawing if it has one. It returns either
-// {recording} or {problem}.
+// load fetches the recording at a place. If the recording names a module in drawings/, load also
+// imports the component that draws it. It returns either {recording} or {problem}.
 async function load(place) {
   try {
     const response = await request(top + "run.json", queryOf(place));
@@ -291,9 +304,9 @@ function stopClock() {
   clock = null;
 }
 
-// playTick plays one tick of the simulated clock. It shows the given step, lets all its messages
-// travel at the same time, and then continues at the next tick, or at the reader's next act if that
-// comes first. Playback pauses at a step that violates an invariant.
+// playTick plays one tick of the simulated clock. It shows the given step, and lets all the
+// messages in flight travel at the same time. It then continues at the next tick, or at the
+// reader's next act if that comes first. Playback pauses at a step that violates an invariant.
 function playTick(step) {
   const { run } = state;
   const isLatest = beginMove();
@@ -326,7 +339,7 @@ function playTick(step) {
 
 // pauseMillis returns how long playback stays at a step.
 function pauseMillis(run, step) {
-  if (run.steps[step].routine) return 140; // Heartbeats are not worth waiting for.
+  if (run.steps[step].routine) return 140; // Nothing of interest happens in this step.
   if (!run.drawing) return 1000;
   return Math.min(2500, 40_000 / run.steps.length);
 }
@@ -368,9 +381,9 @@ async function go(to, playing = false, dragged = false) {
     setTimeout(() => isLatest() && go(step + 1, true), pauseMillis(run, step) / state.speed);
 }
 
-// leap goes to the next (1) or previous (-1) label on the time strip. A label marks a paragraph of
-// the scene's script or a command from the reader. Beyond either end of the run, leap opens the
-// adjacent scene.
+// leap goes to the next (1) or previous (-1) label on the run's timeline. A label marks an act, or
+// the start of a section of the scene's script. If there is nowhere left to go in that direction,
+// leap opens the next or previous scene.
 function leap(direction) {
   if (!state.run) return;
 
@@ -396,12 +409,15 @@ function placeWith(acts) {
   return { ...state.place, do: acts.map(act => `${act.after} ${act.command}`).join(",") };
 }
 
-// maxActs is the most acts that package scenario accepts in one run. Each new act replays the run.
-// Beyond quickReplayMoves moves, that is slow enough for the page to show the act as pending.
+// maxActs is the most acts that package scenario accepts in one run.
 const maxActs = 100;
+
+// Each new act replays the run from its start. If the run has more than quickReplayMoves moves, the
+// replay takes long enough that the page shows the act as pending.
 const quickReplayMoves = 300;
 
-// act runs a command at the current step. This starts a branch, so any later acts are dropped.
+// act runs a command at the current step. That changes the rest of the run, so any later acts are
+// dropped.
 async function act(command) {
   const after = currentMoves();
   const earlierActs = actsOf(state.place).filter(act => act.after < after);
@@ -538,13 +554,15 @@ for (const type of ["wheel", "touchstart", "pointerdown", "keydown"]) {
   addEventListener(type, unpin, { capture: true, passive: true });
 }
 
-// On its way to the step of a cue, the picture shows at most maxWaypoints steps. If there are more
-// than unhurriedWaypoints of them, each is shown faster, so that the whole way never takes much
-// more than three seconds.
+// maxWaypoints is the most steps that the picture shows on its way to the step of a cue.
 const maxWaypoints = 8;
+
+// unhurriedWaypoints is the most steps that are shown at normal speed on the way to a cue. If there
+// are more, each is shown faster, so that the whole way never takes much more than three seconds.
 const unhurriedWaypoints = 3;
 
-// waypoints returns the steps to show on the way from one step to another, including the latter.
+// waypoints returns the steps to show on the way from one step to another. It leaves out uneventful
+// steps, and thins out the rest so that at most maxWaypoints remain. The last one is always "to".
 function waypoints(run, from, to) {
   const between = range(Math.min(from, to) + 1, Math.max(0, Math.abs(to - from) - 1));
   if (to < from) between.reverse();
@@ -554,17 +572,17 @@ function waypoints(run, from, to) {
   return [...eventful.filter((_, i) => (i + 1) % stride === 0), to];
 }
 
-// previousStep returns the step of the cue before the given one. It returns undefined if that cue
-// belongs to another scene, or to a later step of the same scene.
+// previousStep finds the cue that precedes the given cue in the text, and returns its step. It
+// returns undefined if the preceding cue names another scene, or a later step than the given cue.
 function previousStep(cue) {
   const previous = cues[cues.indexOf(cue) - 1]?.dataset;
   const step = Number(previous?.step);
   return previous?.scene === cue.dataset.scene && step <= cue.dataset.step ? step : undefined;
 }
 
-// startOf returns the step at which the animation toward a cue begins. That is the current step, if
-// the picture shows another step of the cue's scene. Otherwise it is the previous cue's step if
-// possible, step 0 if the cue is near the beginning, or else the step before the cue.
+// startOf returns the step at which the animation toward a cue begins. If the picture shows another
+// step of the cue's scene, it begins there. The second choice is the previous cue's step. Failing
+// that, it begins one step before the cue's step, or at step 0 if that is only a few steps away.
 function startOf(cue) {
   const step = Number(cue.dataset.step);
   if (prefersStill()) return step;
@@ -575,14 +593,15 @@ function startOf(cue) {
   return step <= unhurriedWaypoints ? 0 : step - 1;
 }
 
-// showStill shows a step of a scene without playing to it, for a passage that has no cue.
+// showStill jumps to a step of a scene without animation. It is used while the reader is in a
+// passage of the text that has no cue of its own.
 function showStill(scene, step) {
   open({ scene }, Number(step), { keepsCode: true });
 }
 
-// showStart shows the scene of a cue that the reader has not reached yet, at the step of the
-// previous cue. If there is no such step, it shows step 0 of the correct version of the scene,
-// because a planted bug would give away what is coming.
+// showStart shows the scene of a cue that is still ahead of the reader, at the step of the previous
+// cue. If there is no such step, it shows step 0. In that case it replaces a scene that has a
+// planted bug with the version without the bug, so as not to give away what is coming.
 function showStart(cue) {
   const { scene } = cue.dataset;
   const step = previousStep(cue);

@@ -18,7 +18,7 @@ export function freshWrite(run) {
   return `x=${highest + 1}`;
 }
 
-// nodeItems returns the Items that apply to a node at the given step.
+// nodeItems returns the menu items for a node: the commands that apply to it at the given step.
 function nodeItems({ id, role, writing }, run, step, say) {
   const { nodes, cuts } = run.steps[step];
   const others = range(1, nodes.length).filter(other => other !== id);

@@ -1,5 +1,9 @@
-// This module draws the parts of the pane that are specific to a run of Raft: the choice of scene,
-// the legend, and the time strip. Each takes the props of Pane. The picture is in raftstage.js.
+// This module draws the parts of the pane (see pane.js) that are specific to a run of Raft: the
+// choice of scene, the legend, and the time strip, which is a chart of the whole run. Each takes
+// the props of the component Pane. The picture is in raftstage.js.
+//
+// A scene is a run that follows a prepared script. An act is a command that the reader adds to a
+// run, such as crashing a node. A cue is a link in the page's text that selects a step of a scene.
 
 import { html } from "./vendor/preact-htm.js";
 import { Cross, Icon, Sized, classes, pointerIn, range, unique } from "./draw.js";
@@ -10,11 +14,12 @@ import { Heart } from "./ring.js";
 
 export { Stage } from "./raftstage.js";
 
-// story returns the text below the sentence. It is usually the script's comment on this step, or a
-// summary of what the reader has done.
+// story returns the explanation that appears below the pane's heading. It is usually the script's
+// comment on this step, or a summary of the reader's acts.
 export function story({ run, step, place, planted, running, say }) {
   const current = run.steps[step];
-  // The script's comments describe what happens with the rule, so they do not fit a planted bug.
+  // A planted bug breaks one of Raft's rules on purpose. The script's comments describe the run
+  // with the rule intact, so they do not apply.
   if (planted) return say("planted") + (current.broken ? "" : say("playOn"));
   if (current.story || run.fixed) return current.story ?? say("fixed");
 
@@ -112,14 +117,15 @@ export function Choices({ run, place, scenes, planted, isPlayground, say, on }) 
   `;
 }
 
-// Sample draws one item of the legend. The part is a CSS class by which a cue can hide the item.
+// Sample draws one item of the legend. The prop "part" is a CSS class by which a cue can hide the
+// item.
 function Sample({ text, part, children }) {
   const shape = html`<svg width="18" height="14" aria-hidden="true">${children}</svg>`;
   return html`<span class=${part}>${shape}${text}</span>`;
 }
 
-// Key draws the legend. It is left empty while a panel replaces the logs, but keeps its height so
-// that the picture does not jump.
+// Key draws the legend. While the picture shows something else in the place of the logs, the legend
+// is left empty, but keeps its height so that the picture does not jump.
 export function Key(props) {
   if (viewOf(props).Panel) return html`<div class="key broad" />`;
 
@@ -177,7 +183,9 @@ export function Events({ run, step, say }) {
   `;
 }
 
-// Strip draws the whole run as lanes, and acts as a slider. The page handles its arrow keys.
+// Strip draws the time strip, with a horizontal lane for each node. It is also a slider that
+// selects a step. It does not handle the arrow keys, because player.js does that for the whole
+// page.
 export function Strip({ run, step, say, on }) {
   const last = run.steps.length - 1;
   const height = lanesHeight(run.lanes.length);

@@ -1,5 +1,6 @@
-// This module draws the panels that show a run of Raft over time. A cue can put one of them in the
-// place of the logs; see views in raftstage.js.
+// This module draws the panels, which are charts that show a run of Raft over time. A link in the
+// page's text can put one of them in the place of the logs; see the constant "views" in
+// raftstage.js.
 
 import { html, useLayoutEffect, useState } from "./vendor/preact-htm.js";
 import { classes, hue, range, sum } from "./draw.js";
@@ -10,7 +11,8 @@ import { top } from "./server.js";
 
 // ---------- Terms ----------
 
-// periodsOf returns the stretches of a run, between two steps, in which a condition holds.
+// periodsOf returns each stretch of consecutive steps in which a condition holds. It examines the
+// steps from "first" up to, but not including, "last".
 function periodsOf(run, first, last, holds) {
   const periods = [];
   for (let at = first; at < last; at++) {
@@ -23,8 +25,9 @@ function periodsOf(run, first, last, holds) {
 
 const hasLeader = ({ nodes }) => nodes.some(node => node.role === "leader");
 
-// layoutTerms returns the axes of Terms. Nodes that are in the same term get parallel lines.
-// Steps without a leader get more room, because they would otherwise vanish among the heartbeats.
+// layoutTerms returns the axes for the component Terms, which plots each node's term as a line.
+// Nodes that are in the same term get parallel lines. Steps without a leader get more room, because
+// they would otherwise vanish among the many steps that only carry heartbeats.
 function layoutTerms(run, first, last, width, height) {
   const plot = { left: 28, right: width - 24, top: 20, bottom: height - 18 };
   const highest = Math.max(...run.steps[last].nodes.map(node => node.term));
@@ -41,8 +44,8 @@ function layoutTerms(run, first, last, width, height) {
   };
 }
 
-// Terms plots the term of each node against the steps of the run, by default from the first
-// election on. As in the time strip, a leader's line is thick and a candidate's is dashed.
+// Terms plots the term of each node against the steps of the run. By default, it starts at the
+// first step that has a leader. A leader's line is thick and a candidate's is dashed.
 export function Terms(props) {
   const { run, step, width, height, say, title = say("terms") } = props;
   const { first = run.steps.findIndex(hasLeader), last = run.steps.length - 1 } = props;
@@ -101,13 +104,15 @@ export function Failover(props) {
   return html`<${Terms} ...${props} first=${firstCrash(props.run) - 40} />`;
 }
 
-// PreVote plots the terms of this run, up to its first crash, below those of the scene that runs
-// without PreVote. If that scene cannot be loaded, its place stays empty.
+// PreVote draws two plots of terms for comparison. The upper one shows a run without PreVote, and
+// stays empty if that run cannot be loaded. The lower one shows the current run, up to its first
+// crash.
 export function PreVote(props) {
   const { width, height, say } = props;
   const [without, setWithout] = useState();
   useLayoutEffect(() => {
-    // The scene "prevote" shows the problem that PreVote solves, so it runs without PreVote.
+    // The scripted run named "prevote" shows the problem that PreVote solves, so it has PreVote
+    // off.
     request(top + "run.json", { scene: "prevote" })
       .then(response => response.json())
       .then(recording => setWithout(prepare(recording, say)), console.warn);
@@ -125,7 +130,8 @@ export function PreVote(props) {
 
 // ---------- Leases ----------
 
-// leasesOf returns the latest lease that node i has held or granted in each term so far.
+// leasesOf returns the latest lease of node i in each term, up to the given step. For a follower,
+// the lease is the period in which it has promised not to vote for a new leader.
 function leasesOf(run, step, i) {
   const history = run.steps.slice(0, step + 1).map(({ nodes }) => nodes[i]);
   const valid = history.filter(({ term, lease }) => term > 0 && lease?.now < lease?.until);
@@ -133,8 +139,9 @@ function leasesOf(run, step, i) {
   return [...byTerm.values()];
 }
 
-// Leases draws the leader's lease and the followers' promises as bars. Each node counts ticks on its
-// own clock, so the rows are shifted to line up at the present, and the axis counts from there.
+// Leases draws a bar for the leader's lease, and for each follower's promise not to vote for a new
+// leader. Each node counts ticks on its own clock, so the rows are shifted to line up at the
+// present, and the axis counts from there.
 export function Leases({ run, step, width, height, say }) {
   const { nodes, subject } = run.steps[step];
   const leases = nodes.map((_, i) => leasesOf(run, step, i));

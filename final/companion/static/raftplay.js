@@ -1,5 +1,10 @@
-// This module draws what only the playground has: the most common actions, the wall that the reader
-// drags, and a summary of the running cluster. Each export takes the props of Pane.
+// This module draws the parts that only the playground has. The playground is the page on which the
+// reader experiments with a simulated Raft cluster. Its own parts are buttons for the most common
+// actions, a summary of the running cluster, and the wall: a line that the reader drags between the
+// nodes to partition the network.
+//
+// Each export takes the props of Pane in pane.js. Among them, "run" holds the steps of the
+// simulation, "step" is the number of the current one, and "on" holds the actions of player.js.
 
 import { html, useLayoutEffect, useState } from "./vendor/preact-htm.js";
 import { pathThrough, range } from "./draw.js";
@@ -17,11 +22,12 @@ function nodesAt(run, step) {
 const isUp = node => node.role !== "down";
 const isLeader = node => node.role === "leader";
 
-// summary returns the sentence for a running cluster, whose steps pass too quickly to be read. It
-// is about the reader's act if there has just been one, and otherwise about who leads.
+// summary returns the sentence to show while the cluster is running, when the steps pass too
+// quickly for their own sentences to be read. If the reader has just given a command, such as
+// crashing a node, the sentence describes that command. Otherwise it says who leads.
 export function summary({ run, step, say }) {
   const recentSteps = run.steps.slice(Math.max(0, step - 12), step + 1);
-  const act = recentSteps.findLast(({ title }) => title);
+  const act = recentSteps.findLast(({ title }) => title); // A command gives its step a title.
   if (act) return act.sentence;
 
   const nodes = nodesAt(run, step);
@@ -38,7 +44,8 @@ export function summary({ run, step, say }) {
   return candidate ? say("electing", nameOf(candidate.id)) : say("leaderless");
 }
 
-// Actions draws the buttons above the picture. They apply to the leader, if there is one.
+// Actions draws the buttons above the picture. The buttons that write, crash and partition apply to
+// the leader or, if there is none, to the running node with the highest term.
 export function Actions({ run, step, place, playing, say, on }) {
   const nodes = nodesAt(run, step);
   const target = (nodes.find(isLeader) ?? nodes.find(isUp))?.id;
@@ -89,7 +96,8 @@ export function Speed({ speed, say, on }) {
 }
 
 // partitionAlong returns the command that separates the nodes on the two sides of a line on the
-// screen. It returns nothing if the line is a slip of the hand, or does not pass between the nodes.
+// screen. It returns nothing if the line does not pass between the nodes, or is so short that it
+// was probably drawn by accident.
 function partitionAlong(from, to) {
   const minLength = 40;
   if (Math.hypot(to.x - from.x, to.y - from.y) < minLength) return undefined;
@@ -104,8 +112,9 @@ function partitionAlong(from, to) {
   return `partition ${side.join(" ")}`;
 }
 
-// Gestures handles the pointer on the stage. Dragging draws a wall. Pressing a message holds the
-// clock, because the message would otherwise be gone before the click is complete.
+// Gestures handles the pointer on the stage, the element that holds the picture. Dragging draws a
+// wall. Pressing a message pauses the simulation, because the message would otherwise be gone
+// before the click is complete.
 export function Gestures({ on }) {
   const [wall, setWall] = useState(null);
 

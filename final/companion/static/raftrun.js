@@ -1,7 +1,14 @@
-// This module converts a recording of Raft into the values that are drawn. It keeps no state.
-// The recording is Run in package playground, and package record documents its fields.
+// This module converts a recording of Raft into the values that are drawn. It keeps no state. The
+// recording is the Go type playground.Run, and package record documents its fields. In this module,
+// a run is a recording that the function prepare has completed.
 //
-// A recording identifies nodes by IDs, which start at 1. The ring uses positions, which start at 0.
+// A recording has a step for each move of the simulation, such as a tick or the delivery of a
+// message. The moves either follow a script, which is divided into paragraphs, or come from a
+// cluster that runs on its own. The parameter "say" is a function that returns the text for a key
+// in the reader's language.
+//
+// A recording identifies nodes by IDs, which start at 1. The picture draws the nodes in a ring (see
+// ring.js), and identifies them by positions, which start at 0.
 
 import { ascending, unique } from "./draw.js";
 import { entryName } from "./logs.js";
@@ -11,14 +18,15 @@ export const nameOf = id => "S" + id;
 
 export const majorityOf = count => Math.floor(count / 2) + 1;
 
-// actsOf parses what the reader has done at a place. For example, "80 crash 1,95 restart 1" means
-// that S1 crashes after 80 moves of the simulation and restarts after 95.
+// actsOf parses the commands that the reader has given. They are in the field "do" of a place,
+// which holds the URL parameters that identify a run. For example, "80 crash 1,95 restart 1" means
+// that S1 crashes after 80 moves and restarts after 95.
 export function actsOf(place) {
   const acts = place.do?.split(",").filter(Boolean) ?? [];
   return acts.map(act => ({ after: parseInt(act), command: act.slice(act.indexOf(" ") + 1) }));
 }
 
-// inWords describes a command as the menu does: "propose 3 x=1" becomes "S3: Write x=1".
+// inWords describes a command for the reader: "propose 3 x=1" becomes "S3: Write x=1".
 export function inWords(command, say) {
   const [verb, node, argument] = command.split(" ");
   if (verb === "partition") return say("wall");
@@ -43,8 +51,8 @@ export function deposedAt({ nodes }) {
   return nodes.flatMap((node, i) => (node.role === "leader" && node.term < term ? [i] : []));
 }
 
-// prepare turns a recording into a run, by adding the values that are the same at every step. It
-// also resolves the texts of the steps.
+// prepare turns a recording into a run, by adding the values that are the same at every step. The
+// steps refer to their texts by number, and prepare replaces each number with the text itself.
 export function prepare(recording, say) {
   const { steps, logs, texts } = recording;
   for (const step of steps) {
@@ -69,7 +77,7 @@ export function prepare(recording, say) {
     isDetailed: !recording.fixed || (everyNode.some(n => n.vote) && messages.some(m => m.reply)),
     // breaks is the first step that violates an invariant, or -1.
     breaks: steps.findIndex(step => step.broken),
-    // The rest is for the time strip.
+    // The remaining fields are for the time strip, a timeline with one lane for each node.
     lanes: steps[0].nodes.map((_, i) => laneOf(steps, i)),
     flights: delivered.map(({ from, to, sent, ended, term }) => ({
       from: from - 1,
@@ -82,8 +90,8 @@ export function prepare(recording, say) {
   };
 }
 
-// labelsOf returns a label for the first step, and for each step that begins a paragraph of the
-// scene's script or carries out a command from the reader.
+// labelsOf returns the labels of the timeline. There is one for the first step, and one for each
+// step that begins a paragraph of the script or carries out a command from the reader.
 function labelsOf(steps, say) {
   return steps.flatMap(({ title, paragraph }, at) => {
     if (at > 0 && !title) return [];
@@ -145,7 +153,8 @@ export function electionsAt(run, step) {
 }
 
 // copiesAt returns a tally of the nodes that, as far as the leader knows, have saved the entry at
-// an index. The tally has the fields of an election, so that Votes can draw it.
+// an index. The tally has the same fields as an election from electionsAt, so that the component
+// Votes in raftstage.js can draw both.
 export function copiesAt(run, step, index) {
   const { nodes } = run.steps[step];
   const term = newestLeaderTerm(nodes);
@@ -158,9 +167,10 @@ export function copiesAt(run, step, index) {
   return { candidate: nodes.indexOf(leader) + 1, term, yes, no: [], heading: "copies" };
 }
 
-// roundAt returns a tally of the nodes that have confirmed the leader for the client's latest read.
-// A reply counts only if it responds to a message sent after the read arrived. There is no tally
-// until the leader has that read.
+// roundAt returns a tally of the round of heartbeats that the client's latest read waits for. The
+// tally lists the nodes that have confirmed that the leader still leads. A reply counts only if it
+// responds to a message sent after the read arrived. If the read has not reached the leader yet,
+// roundAt returns undefined.
 export function roundAt(run, step) {
   const latestAt = at => run.steps[at].requests?.at(-1);
   // The rule "ReadIndex 2" applies when a read begins to wait for a round of heartbeats.
@@ -177,8 +187,9 @@ export function roundAt(run, step) {
   return { candidate: leader, term, yes, no: [], heading: "round", read: latestAt(step) };
 }
 
-// requestsAt returns the client's latest requests at a step. It sets isNew if a request is sent in
-// this step, and isNews if the request is sent or gets its outcome in this step.
+// requestsAt returns the client's latest requests at a step, with two flags on each. The flag isNew
+// means that the request is sent in this step. The flag isNews means that it is either sent or gets
+// its outcome in this step.
 export function requestsAt(run, step, say) {
   const { requests = [] } = run.steps[step];
   return requests.map(request => {
@@ -188,7 +199,8 @@ export function requestsAt(run, step, say) {
   });
 }
 
-// ringAt returns the props of Ring for a step.
+// ringAt returns the props of the component Ring for a step. If mark is the name of a node, such as
+// "S1", that node is highlighted.
 export function ringAt(run, step, mark, showsClient, say) {
   const { nodes } = run.steps[step];
   const elections = electionsAt(run, step).filter(election => !election.isPreVote);
@@ -222,7 +234,7 @@ export const cutsAt = (run, step) =>
 // between the nodes, and a response (1) after them.
 function clientMessagesAt(run, step, say) {
   const { nodes } = run.steps[step];
-  const client = nodes.length;
+  const client = nodes.length; // The client's position follows that of the last node.
   const messages = [];
 
   for (const request of requestsAt(run, step, say).reverse()) {
@@ -246,7 +258,8 @@ function clientMessagesAt(run, step, say) {
 }
 
 // messagesAt returns the messages between the nodes. Those on the same link form a queue, with the
-// oldest farthest along. Only the first three are drawn.
+// oldest farthest along, and only the first three of each queue are drawn. A message's load is the
+// short label on its arrow. A message glides if it travels continuously while the clock runs.
 function messagesAt(run, step, say) {
   const maxQueued = 3;
   const arrival = run.steps[step].paragraph ? -1 : nextTick(run, step);
@@ -287,7 +300,7 @@ function messagesAt(run, step, say) {
     if (newest && newest !== message) Object.assign(message, { load: undefined, look: undefined });
   }
 
-  // If two loads overlap, Ring shows the first. Prefer the one that is still on its way.
+  // If two loads overlap, only the first is drawn, so put the messages that are in flight first.
   return messages.sort(ascending(message => message.ended));
 }
 
@@ -330,8 +343,9 @@ function durabilityOf(entry, node) {
   return entry.synced ? "disk" : "memory";
 }
 
-// logsAt returns the props of Logs for a step. The notes are lines such as "S1: a remark". A mark
-// such as "2/t1" highlights that entry in every log that has it.
+// logsAt returns the props of the component Logs for a step. Each line of notes, such as
+// "S1: can still win", is a remark to show in that node's row. A mark such as "2/t1" (index 2,
+// term 1) highlights that entry in every log that has it.
 export function logsAt(run, step, mark, notes, say) {
   const { nodes, subject } = run.steps[step];
   const deposed = deposedAt(run.steps[step]);
@@ -345,7 +359,8 @@ export function logsAt(run, step, mark, notes, say) {
     const role = node.role !== "follower" && roleOf(node, say);
     const log = run.logs[node.log];
     const lastWrite = log.findLast(entry => entry.text && entry.index <= node.applied);
-    const motion = { from: `node ${name}`, grows: "right" }; // It grows if the ring is not shown.
+    // A new entry moves in from its node in the ring, or grows in place if the ring is not shown.
+    const motion = { from: `node ${name}`, grows: "right" };
 
     // A crash erases the node's commit index, but the entries that it had saved remain committed.
     const lastUp = run.steps.findLast((s, at) => at <= step && s.nodes[i].role !== "down");

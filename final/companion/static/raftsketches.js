@@ -1,5 +1,9 @@
-// This module draws the panels that show something that is not run: machines without Raft, another
-// cluster, or Multi-Paxos. Each labels those parts as a sketch. See views in raftstage.js.
+// This module draws sketches: panels that illustrate something that is not simulated, namely
+// machines without Raft, another cluster, or Multi-Paxos. Each is labeled as a sketch, to tell it
+// apart from the run, which is the real simulation of Raft.
+//
+// A cue is a sentence in a lesson that changes the picture when the reader scrolls to it. A cue
+// selects a sketch by name, and may mark a log entry. See the table "views" in raftstage.js.
 
 import { html } from "./vendor/preact-htm.js";
 import { Arrow, Cross, Disc, ascending, classes, range } from "./draw.js";
@@ -8,10 +12,10 @@ import { logsAt, majorityOf, nameOf } from "./raftrun.js";
 
 // ---------- Machines without Raft ----------
 
-// designs holds the sketches that Machines can draw. Most list the value of x on each machine, and
-// the writes that each machine has received. If hasCut is set, the cable to the last machine is
-// cut. A design with "disks" shows etcd members instead: "disks" holds the key of each member's
-// caption, and "down" the positions of the members that are down.
+// designs holds the sketches that the component Machines can draw. Most list the value of x on each
+// machine, and the writes that each machine has received. If hasCut is set, the cable to the last
+// machine is cut. A design with "disks" shows etcd members instead. There, "disks" names the
+// caption below each member, and "down" lists the members that are down, counting from 0.
 const designs = {
   single: { values: [0], writes: ["put x=0: OK"] },
   pair: { values: [0, 0], writes: ["put x=0: OK"] },
@@ -65,8 +69,8 @@ export function Machines({ name, width, height, say }) {
 const downAt = ({ run, step }) => run.steps[step].nodes.filter(node => node.role === "down").length;
 
 // Sizes compares clusters of three, four and five nodes. Each has the same number of crashed nodes
-// as the run has at this step. If props.name is "seats", only the cluster of the run's own size is
-// drawn.
+// as the run has at this step. If the cue selects the sketch named "seats", only the cluster of the
+// run's own size is drawn.
 export function Sizes(props) {
   const { nodes } = props.run.steps[props.step];
   const isDown = id => nodes[id - 1].role === "down";
@@ -102,7 +106,8 @@ export function Sites(props) {
 }
 
 // Clusters draws each cluster as a row of circles, with the crashed nodes last. A vertical line
-// marks the majority, so a cluster works if its running nodes reach that line.
+// follows the first circles that make a majority, so a cluster works if all the nodes to the left
+// of the line are running.
 function Clusters({ clusters, width, height, say }) {
   const rowHeight = Math.min(120, height / clusters.length);
   const pitch = Math.min(68, (width - 110) / 5);
@@ -151,12 +156,13 @@ function Clusters({ clusters, width, height, say }) {
 
 // ---------- Multi-Paxos ----------
 
-// Each sketch changes a copy of Raft's logs into what Multi-Paxos could have in the same situation.
-// It is given the rows and the index that the cue marks. If one node learns that entry from
-// another, the sketch returns their rows as {from, to}.
+// Each of these functions changes a copy of Raft's logs into what Multi-Paxos could have in the
+// same situation. It is given the logs, one row for each node, and the index of the entry that the
+// cue marks. If one node learns that entry from another, the function returns the two row numbers
+// as {from, to}.
 const sketches = {
-  // S3 is elected, learns the entry from S2, and proposes it with its own proposal number (its
-  // term).
+  // S3 is elected, learns the entry from S2, and proposes it again. S3's term serves as the
+  // proposal number.
   catchup([, voter, winner], index) {
     const entry = voter.entries[index - 1];
     const motion = { from: entryName(voter.id, entry) };

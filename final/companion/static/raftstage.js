@@ -1,5 +1,11 @@
 // This module draws one step of a run of Raft: the ring of nodes, the client, the count of the
 // votes, the logs, and the state that each node has reached by applying its log.
+//
+// The picture accompanies a lesson or a walk (a guided reading of the code), or stands alone on the
+// playground page. A cue is a sentence in the text that moves the picture to one step of a scene,
+// which is a scripted run. The cue's mark says what to highlight: a node, such as "S1", or a log
+// entry, such as "2/t1" (index 2, term 1). A panel is a diagram that a cue can show in place of the
+// logs, and a tally is a count that it can show in place of the votes.
 
 import { html } from "./vendor/preact-htm.js";
 import { Sized, Tile, clamp, classes, fit, hue, range } from "./draw.js";
@@ -24,9 +30,9 @@ const bandHeight = clientSize.height + 6; // The client and the votes share a ba
 const tagRoom = 16; // The tags of the lowest nodes hang below the ring.
 const ringGap = 28; // This keeps the names of the logs from being read as labels of the ring.
 
-// views lists the other displays that a cue can select with the last word of its mark, as in
-// "S1 lease". A Panel replaces the logs, or the whole picture if isAlone is set. A tallyAt function
-// replaces the count of votes with a count of an entry's copies or of a read's confirmations.
+// views lists the panels and tallies that a cue can select with the last word of its mark, as in
+// "S1 lease". If isAlone is set, the panel replaces the whole picture. A tallyAt function counts
+// the nodes that have a copy of an entry, or that have confirmed the leader for a read.
 const views = {
   copies: { tallyAt: copiesAt },
   read: { tallyAt: roundAt },
@@ -52,9 +58,12 @@ const views = {
   renumber: { Panel: Paxos, isAlone: true },
 };
 
-// viewOf returns the item of views that the current cue selects, or {} if there is none. The view
-// stays selected while the reader steps through the cue's scene. The exception is a view that takes
-// the whole picture (isAlone), which is shown only at the cue's step and the step before.
+// viewOf returns the view that the current cue selects, or {} if there is none. The view stays
+// selected while the reader steps through the cue's scene. The exception is a view that takes the
+// whole picture (isAlone), which is shown only at the cue's step and the step before.
+//
+// Three props can hold a cue: "heading" is the one toward which the picture is moving, "cue" is the
+// one whose step is being shown, and "chosen" is the one that was read last.
 export function viewOf({ run, step, place, heading, cue, chosen }) {
   const { scene, step: cueStep, mark = "" } = (heading ?? cue ?? chosen)?.dataset ?? {};
   const name = mark.split(" ").at(-1);
@@ -69,11 +78,11 @@ export function viewOf({ run, step, place, heading, cue, chosen }) {
   return { ...view, name, index, tally: view.tallyAt?.(run, step, index) };
 }
 
-// Stage draws the picture of the current step. It takes the props of Pane.
+// Stage draws the picture of the current step. It takes the props of Pane in pane.js.
 export function Stage(props) {
   const { run, step, cue, say, on } = props;
 
-  // Without a cue, mark the node that the sentence is about.
+  // Without a cue, highlight the node that the step's caption is about.
   const uncued = { mark: nameOf(run.steps[step].subject) };
   const { mark: words, notes } = cue?.dataset ?? uncued;
   const [mark] = words.split(" ");
@@ -96,7 +105,7 @@ export function Stage(props) {
       onNode: menuFor("node"),
       onMessage: menuFor("message"),
     };
-    // Until the first entry exists, the timers say more than the empty logs.
+    // Until the first entry exists, show the election timers instead of the empty logs.
     const showsTimers = !hasEntries(props) && ringProps.nodes.some(node => node.timer);
 
     const place = (box, Component, values) =>
@@ -297,9 +306,9 @@ function Client({ requests, width, height, say }) {
 
 // ---------- The votes ----------
 
-// Votes draws a row for each election, with a slot for each of count nodes. The votes that have
-// reached the candidate fill the slots from the left, and the refusals from the right. A candidate
-// wins when its votes reach the line. A leader's tally of confirmations is drawn in the same way.
+// Votes draws a row for each election, with one slot for each node of the cluster. The votes that
+// the candidate has received fill the slots from the left, and the refusals from the right. A
+// vertical line marks how many slots make a majority. A tally is drawn in the same way.
 function Votes({ elections, count, majority = majorityOf(count), width, height, say }) {
   if (elections.length === 0) return null;
 
@@ -359,14 +368,15 @@ function Timers({ nodes, width, height, say }) {
 
 // ---------- The logs and the states ----------
 
-// layoutColumns divides the width between the names, the entries, the remarks and the states.
+// layoutColumns divides the width of the logs between the nodes' names, their entries, the remarks
+// that a cue adds to their rows, and their key-value states.
 function layoutColumns({ run, rows, marked, width }) {
   const hasPreVote = run.lanes.some(lane => lane.spans.some(span => span.role === "pre-candidate"));
   const left = hasPreVote ? 100 : 80;
 
-  // A narrow picture omits the states if the marked entry would otherwise shrink to a tick. It also
-  // omits them to make room for a remark, but only if all states are empty or the marked index is
-  // above 2.
+  // A narrow picture omits the states if the marked entry would otherwise shrink to a thin bar, as
+  // old entries do. It also omits them to make room for a remark, but only if all states are empty
+  // or the marked entry comes after the first two.
   const hasRemarks = rows.some(row => row.remark);
   const marksOldEntry = rows.some(row => row.entries.at(-1)?.index > marked?.index + 1);
   const yieldsToRemarks = marked?.index > 2 || !rows.some(row => row.state);
@@ -405,7 +415,8 @@ function LogsAndStates(props) {
     `;
   }
 
-  // The read index is a flag, whose pole crosses all the logs after that entry.
+  // The read index is drawn as a flag. Its pole crosses all the logs, just to the right of the
+  // entry at that index.
   function drawReadIndex() {
     const x = logs.left + layoutLogs({ ...logs, rows, height }).x(readIndex + 1) - 5;
     return html`
@@ -429,7 +440,8 @@ function LogsAndStates(props) {
   `;
 }
 
-// State draws what a node's state machine holds. A new value comes out of the entry that set it.
+// State draws what a node's state machine holds. When the value changes, the animation moves the
+// new value here from the log entry that set it.
 function State({ row, width, height }) {
   const box = { y: -height / 2, width, height, rx: height / 2 };
   const motion = thing(`state ${row.name} ${row.state}`, { from: row.stateSource, turn: 1 });

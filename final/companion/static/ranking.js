@@ -1,20 +1,25 @@
 // This module decides which entries of the search index (see search.go) match a query best.
 // MiniSearch scores the entries. The code here tells it what a word is, in English and in Chinese,
 // and combines the scores of the entries that belong to the same page.
+//
+// A page is a lesson or a walk (a guided reading of the code), and has one entry as a whole and
+// others for its parts. A match is an entry that matches the query. A term is a word in the form in
+// which it is indexed, such as "elect" for "elections".
 
 import MiniSearch from "./vendor/minisearch.js";
 
 const fieldWeights = { title: 2, package: 1.5, text: 1 };
 const kindWeights = { page: 1.5, question: 1, section: 1, answer: 2, term: 1, lab: 1, name: 1 };
 
-// Compared with MiniSearch's defaults, these parameters of the scoring formula give more weight to
-// a word that is repeated, and less to one that is mentioned in passing. In BM25, a higher k lets
-// repetitions count for more, b is the penalty for a long text, and d is a bonus for any match at
-// all.
+// These are the parameters of BM25, the scoring formula. A higher k lets repetitions count for
+// more, b is the penalty for a long text, and d is a bonus for any match at all. Compared with
+// MiniSearch's defaults, these values favor a text that repeats a word over one that mentions it
+// only once.
 const bm25 = { k: 2, b: 0.5, d: 0 };
 
-// Each further match on a page has this fraction of the weight of the one before. A page that
-// keeps returning to a subject therefore wins, but a page does not win just by being long.
+// A page's score is the sum of its matches' scores, best first, and each match has this fraction of
+// the weight of the one before. A page that keeps returning to a subject therefore wins, but a page
+// does not win just by being long.
 const decay = 0.8;
 
 // These words turn a subject into a question, but say nothing about the subject.

@@ -1,6 +1,11 @@
-// This module runs on the page of a lesson or a walk. It tracks which section is being read,
-// highlights that section's number, shows its code alongside, and names it in the URL. It reports
-// progress to player.js through the events "section" and "cue" on <main>.
+// This module runs on the page of a lesson or a walk (a guided reading of the code). It tracks
+// which section is being read, highlights that section's number, shows its code alongside, and
+// names it in the URL. The reader is assumed to be at the reading line, an imaginary horizontal
+// line across the window.
+//
+// Some pages also have an animated picture, which player.js controls. A cue is a sentence in the
+// text that moves the picture when the reader gets to it. This module reports the reader's progress
+// to player.js through the events "section" and "cue" on <main>.
 
 import { $, $$, onKey, recall, remember } from "./page.js";
 import { followReader } from "./etcd.js";
@@ -34,7 +39,7 @@ function enter(section) {
   currentSection = section;
 
   for (const other of sections) other.classList.toggle("here", other === section);
-  // If the page has a picture, player.js chooses the code instead.
+  // If the page has a picture, player.js decides which code is shown.
   const hasPicture = "pane" in main.dataset;
   const withCode = hasPicture ? section : nearestWithCode(section);
   for (const other of sections) other.classList.toggle("has-the-code", other === withCode);
@@ -59,8 +64,9 @@ function nearestWithCode(section) {
   return upToHere.findLast(hasCode) ?? sections.find(hasCode);
 }
 
-// showCode shows this project's code for a section. It unfolds the omitted lines, unless that would
-// move the lines that the text discusses too far apart to be seen together.
+// showCode shows a section's excerpt of this project's code, and ignores excerpts of etcd's code,
+// which have a data-tag. An excerpt folds away the lines that the text does not discuss. showCode
+// unfolds them, unless the discussed lines would then be too far apart to be seen together.
 function showCode(section) {
   const source = section && $(".source:not([data-tag])", section);
   if (!source) return;
@@ -82,9 +88,9 @@ function showCode(section) {
 // is not its heading.
 const firstParagraphOf = section => topOf($(":scope > :not(h2)", section));
 
-// handleScroll makes the section at the reading line the current one. That imaginary line is a
-// third of the way down the visible text. At the top of the page it is at the first paragraph
-// instead, and it moves down to its usual place as the reader scrolls.
+// handleScroll makes the section at the reading line the current one. The line is normally a third
+// of the way down the visible text. When the page is scrolled to the top, the line is at the first
+// paragraph instead, and moves down to its normal place as the reader scrolls.
 function handleScroll() {
   if (ignoreNextScroll) {
     ignoreNextScroll = false;
@@ -107,9 +113,9 @@ function handleScroll() {
   followReader(currentSection, readingLine);
 }
 
-// announceCue tells player.js how far the reader has come, by sending the event "cue". In the
-// event, "reached" is the last cue whose paragraph has reached the reading line, and "ahead" is the
-// current section's first cue if the reader has not reached it yet.
+// announceCue tells player.js how far the reader has come, by sending the event "cue" with two
+// fields. The field "reached" is the last cue whose paragraph starts at or above the reading line.
+// The field "ahead" is the current section's first cue, if the reader has yet to get to it.
 function announceCue(readingLine) {
   const isReached = mark => topOf(mark.previousElementSibling) <= readingLine;
   const marks = $$(".cue, .no-picture", currentSection);

@@ -1,6 +1,11 @@
 // This module holds the parts that the drawings of chapter 7 share: a request with its response,
 // and the log that the requests go through. Other drawings use its boxes too. Unlike in draw.js,
-// the x and y of a box are its center. See the type film in ch07-server/demo/picture.go.
+// the x and y of a box are its center.
+//
+// A drawing shows one frame at a time, which is the state of the server after one request (see the
+// type film in ch07-server/demo/picture.go). The lesson can pass a mark, which names the parts to
+// highlight. It can also show the frames of a server with a planted bug, that is, a bug that was
+// added on purpose.
 
 import { html } from "./vendor/preact-htm.js";
 import { Arrow, Cross, around, classes, horizontal, hue, widthOf } from "./draw.js";
@@ -23,8 +28,9 @@ import { thing } from "./motion.js";
  * @typedef {import("./pane.js").DrawingProps<RequestState & State>} RequestProps
  */
 
-// turns gives the order in which things move; see motion.js. First the request arrives, in turn 0.
-// Then it takes effect, that effect may cause another change, and finally the response leaves.
+// turns numbers the phases of the animation between two frames; see motion.js. First the request
+// arrives, in turn 0. Then it takes effect, that effect may cause another change, and finally the
+// response leaves.
 export const turns = { effect: 1, consequence: 2, response: 3 };
 
 // arrowY is where the arrows of a request and its response run across the picture.
@@ -32,8 +38,9 @@ export const arrowY = 48;
 
 const lineHeight = 16;
 
-// layoutStage returns the sizes and helper functions that every drawing of a request needs. If the
-// cue has no mark, the part named by defaultMark is highlighted.
+// layoutStage returns the sizes and helper functions that every drawing of a request needs. The
+// components in this module take the result as their prop "view". If there is no mark and no part
+// is wrong because of a planted bug, defaultMark is used.
 export function layoutStage({ state, step, width, height, mark, say }, defaultMark = "") {
   const wide = width >= 600;
   const top = wide ? 58 : 46;
@@ -82,8 +89,9 @@ export function Glow({ glow, x, y, width, height, rx = 5 }) {
   `;
 }
 
-// Box draws a text in a box that is centered on x, y. The optional motion holds the attributes from
-// the function thing in motion.js, and textPart is a class by which a lesson can hide the text.
+// Box draws a text in a box that is centered on x, y. The optional prop "motion" animates the box,
+// and holds the result of thing() in motion.js. The optional prop "textPart" is a CSS class by
+// which a lesson can hide the text.
 export function Box(props) {
   const { x, y, text, look = "value", rx = 5, glow, motion, textPart } = props;
   const lines = text.split("\n");
@@ -117,7 +125,7 @@ export function Label({ x, y, text, glow, look }) {
   `;
 }
 
-// Link draws a curve from an entry to something above or below it that the entry has changed.
+// Link draws a curve from a log entry to something above or below it that the entry has changed.
 export function Link({ name, from, to, look }) {
   const middle = (from.y + to.y) / 2;
   const curve = `M${from.x} ${from.y}C${from.x} ${middle} ${to.x} ${middle} ${to.x} ${to.y}`;
@@ -145,9 +153,9 @@ export function Store({ x, y, revision, view }) {
 // ---------- The request and its response ----------
 
 // Exchange draws the request in the upper left corner with an arrow to the point "to", and the
-// response in the upper right corner with an arrow from the point "from". An arrow reaches its
-// point from above, or along the edge of the picture if the point has isSide set. The arrows
-// are omitted in a narrow picture.
+// response in the upper right corner with an arrow from the point "from". An arrow normally meets
+// such a point from above. If the point has isSide set, the arrow runs along the edge of the
+// picture instead, and meets the point from the side. A narrow picture omits the arrows.
 export function Exchange({ state, view, to, from = to }) {
   const request = boxAt(0, 18, state.request?.replace("\n", " ") ?? "");
 
@@ -208,8 +216,9 @@ function Response({ result, room, from, view }) {
   `;
 }
 
-// routeTo returns the corners of an arrow between the top row, at edgeX, and a point. The offset
-// keeps the arrows of a request and its response apart where they meet the same point.
+// routeTo returns the corners of an arrow that joins a point to the box of the request or the
+// response. The arrow meets that box at x = edgeX. The offset keeps the arrows of a request and its
+// response apart where they meet the same point.
 function routeTo(point, edgeX, offset) {
   const start = { x: edgeX, y: 32 };
   if (point.isSide) return [start, { x: edgeX, y: point.y }, point];
@@ -220,8 +229,8 @@ function routeTo(point, edgeX, offset) {
 
 // ---------- The log ----------
 
-// entriesOf returns a log entry for each frame whose request has made the log longer. The entry's
-// step is the position of that frame.
+// entriesOf takes the states of all frames, and returns a log entry for each frame whose request
+// has made the log longer. The entry's field "step" is the number of that frame.
 export function entriesOf(states) {
   return states
     .map(({ index, term, request }, step) => ({ index, term, label: request, step }))
@@ -229,7 +238,8 @@ export function entriesOf(states) {
 }
 
 // layoutLog returns a box for each of the entries that fit into a row at y. The row always includes
-// lastIndex. The entries after it do not exist yet, but get a box if there is room.
+// the entry at lastIndex, which is the end of the log in the current frame. Later entries do not
+// exist yet, but get a box if there is room.
 export function layoutLog(entries, lastIndex, y, view) {
   const room = view.right - view.left;
   const lines = entries.flatMap(entry => entry.label.split("\n"));
@@ -278,7 +288,8 @@ export function Log({ boxes, current, view }) {
   `;
 }
 
-// Progress draws a bar along the log up to an index. Its label is below it, or above if side is -1.
+// Progress draws a bar along the log, up to the entry at an index. The label is below the bar, or
+// above it if the prop "side" is -1.
 export function Progress({ name, text, index, boxes, y, side = 1, view }) {
   const last = boxes.findLast(box => box.index <= index);
   const end = last ? last.x + last.width / 2 : view.left;

@@ -1,4 +1,9 @@
-// This module draws the nodes of a cluster in a ring, with the messages between them.
+// This module draws the nodes of a cluster in a ring, with the messages between them. A message is
+// an arrow, and its load is the short label that says what it carries. A wall is a line that shows
+// a partition of the network.
+//
+// Each call draws one frame, a still picture of one moment. The module motion.js animates the
+// change between two frames, by moving the shapes that are named with its function thing().
 
 import { html } from "./vendor/preact-htm.js";
 import { Cross, Disc, Drum } from "./draw.js";
@@ -151,10 +156,11 @@ function lineBetween(from, to, offset) {
   };
 }
 
-// layoutArrow returns the line that a message travels along, the position of its tip on that line,
-// the position at which its journey stops, and the box of its load (its label), if it has one.
-// Messages keep to the right, like traffic, so that a reply can pass the next request. If swerves
-// is set, a message is coming the other way, and the load moves aside for it.
+// layoutArrow returns the line that a message travels along, with three more fields: "tip" is how
+// far along the line the arrowhead is, "stop" is how far it will get, and "load" is the box of the
+// load, if there is one. Messages keep to the right, like traffic, so that a reply can pass the
+// next request. If swerves is set, another message is coming the other way, and the load moves
+// aside for it.
 function layoutArrow(message, from, to, wall, swerves) {
   const offset = 6;
   const line = lineBetween(from, to, offset);
@@ -186,7 +192,8 @@ function layoutArrow(message, from, to, wall, swerves) {
   return { ...arrow, load: { x, y, halfWidth, behind, outward } };
 }
 
-// isCovered reports whether a load overlaps a node, or comes too close to one of the labels.
+// isCovered reports whether a load overlaps a node, or comes too close to one of the labels, which
+// are the nodes' votes and the loads that have already been placed.
 function isCovered(load, circles, labels) {
   const overlaps = (center, halfWidth, halfHeight) =>
     Math.abs(load.x - center.x) < load.halfWidth + halfWidth &&
@@ -205,9 +212,9 @@ function Node({ node, x, y, r, onPress }) {
   const corner = 0.74 * r;
   const name = `node ${node.name}`;
 
-  // A node normally changes only after the messages that cause the change have arrived. A campaign
-  // is different, because it is the cause of its messages. A new candidate therefore appears as
-  // soon as its messages leave.
+  // The animation normally changes a node only after the messages that cause the change have
+  // arrived. Becoming a candidate is the cause of messages rather than their result, so a new
+  // candidate appears as soon as its requests for votes leave.
   const campaign = shape === "candidate" && thing(`${name} in term ${node.term}`, { from: name });
 
   return html`
@@ -232,7 +239,7 @@ function Node({ node, x, y, r, onPress }) {
   `;
 }
 
-// Anchor is an invisible point that things can travel from or to.
+// Anchor is an invisible point that an animated shape can travel from or to.
 function Anchor({ name, x }) {
   return html`<circle class="anchor" cx=${x} r="1" ...${thing(name)} />`;
 }
@@ -256,7 +263,8 @@ function Tag({ node, x, y, halfWidth }) {
   `;
 }
 
-// Sides shades the area between the nodes that can still reach each other.
+// Sides shades the area that each side of a partition spans. A side is a group of nodes that can
+// still reach each other.
 function Sides({ circles, cuts }) {
   return sidesOf(circles.length, cuts).map(side => {
     const corners = circles.filter((_, i) => side.includes(i));
@@ -305,8 +313,8 @@ function Track({ message, transform, length, stop }) {
   `;
 }
 
-// Message draws a short arrow with its load. It comes from its sender when it is new, and completes
-// its journey when it is missing from the next frame.
+// Message draws a short arrow with its load. A new message is animated as coming from its sender.
+// If the next frame no longer has the message, the animation moves it to the end of its journey.
 function Message({ message, arrow, onPress }) {
   const { key, turn } = message;
   const { tip, load, angle } = arrow;

@@ -20,8 +20,8 @@ let index;
 let conversions = {};
 
 // simplify converts a query from Traditional to Simplified Chinese. A query without Traditional
-// characters is left alone, because the conversion also replaces whole words, and some of those
-// mean something else in Simplified Chinese.
+// characters is left alone, because the conversion also replaces whole words. Some of the words
+// that it replaces are valid in Simplified Chinese too, with a different meaning.
 function simplify(query) {
   if ([...query].every(character => (conversions[character] ?? character) === character)) {
     return query;

@@ -1,8 +1,9 @@
-// This module hides whether the page is served by the companion or from a static site. The other
-// modules always use the companion's addresses, such as /en/index.json. They pass them to linkTo
-// for a link, and to request in fetch.js for data.
+// This module hides whether the page is served by the companion, which is the project's web server,
+// or from a static site. The other modules always use the companion's addresses, such as
+// /en/index.json. They pass an address to linkTo to get a link, or to the function request in
+// fetch.js to get data.
 
-// top is the prefix of every address in the page's language, such as "/en/".
+// top is the prefix, such as "/en/", that selects the current page's language in an address.
 export const top = document.body.dataset.top;
 export const language = top.replaceAll("/", "");
 export const isSite = "site" in document.body.dataset;

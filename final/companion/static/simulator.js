@@ -1,6 +1,7 @@
-// This module runs the Raft simulator in the browser, as WebAssembly. Each planted bug has its own
-// build of the program playground/wasm. The companion compiles a build when a page first asks for
-// it (see simulator.go), whereas a static site contains all of them.
+// This module runs the Raft simulator in the browser, as WebAssembly. The reader can try it with a
+// planted bug, which is a bug added to Raft on purpose. Each such bug has its own build of the
+// program playground/wasm. The companion (the project's web server) compiles a build when a page
+// first asks for it (see simulator.go), whereas a static site contains all of them.
 
 import { awaitWork, chunksOf, isSite, language } from "./server.js";
 
@@ -11,7 +12,8 @@ const words = document.getElementById("page-words").dataset;
 const builds = new Map();
 
 // loadSimulator loads the build with the given planted bug, or the correct code if bug is "". It
-// returns the function play(query), which returns a run or throws an Error.
+// returns the function play(query), which runs the simulation that a URL query describes, and
+// returns the recording or throws an Error.
 //
 // While it loads, onProgress receives {phase, fraction}, where phase is "compiling" or
 // "downloading". If loading fails, the Error has a message for the reader.
@@ -72,7 +74,7 @@ async function download(bug, report) {
   return new Response(stream).arrayBuffer();
 }
 
-// start runs a build, and returns its function play.
+// start runs a build, and returns the function play(query) that loadSimulator describes.
 async function start(program) {
   const go = new globalThis.Go();
   const { instance } = await WebAssembly.instantiate(program, go.importObject);

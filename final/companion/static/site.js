@@ -1,5 +1,6 @@
-// This module stands in for the companion on a static site. It responds to requests from the files
-// that package site has written. Only the Raft simulator really runs here, as WebAssembly.
+// On a static site, this module stands in for the companion, the project's web server. It responds
+// to requests with the files that the Go package site has written. Only the Raft simulator really
+// runs here, as WebAssembly.
 
 import { top } from "./server.js";
 import { loadSimulator } from "./simulator.js";
@@ -13,8 +14,8 @@ function countWaiting(kind, change) {
   document.getElementById("loading-" + kind).hidden = waiting[kind] === 0;
 }
 
-// fetchFile returns the Response for one of the site's compressed files. Until all of it has
-// arrived, the page says what kind of file is being loaded.
+// fetchFile returns the Response for one of the site's compressed files. Until the whole file has
+// arrived, the page shows the loading message for the given kind of file.
 async function fetchFile(name, kind) {
   countWaiting(kind, 1);
   try {
@@ -35,7 +36,8 @@ export async function respond(address, parameters) {
   }
   if (address !== top + "run.json") return fetchFile(address, "file");
 
-  // A scene that the reader has not changed may have been recorded in advance.
+  // A scene is a prepared example, and the parameter "do" holds the reader's changes to it. A scene
+  // without changes may have been recorded in advance.
   const scene = parameters.get("scene") ?? "";
   if (/^[\w/-]+$/.test(scene) && !parameters.has("do")) {
     const response = await fetchFile(`${top}runs/${scene}.json`, "recording");
@@ -62,8 +64,9 @@ async function simulate(parameters) {
 let recording;
 let replayStart;
 
-// replayCluster responds to the live page from a recording of a cluster. The recording plays once,
-// starting with the first request, and then stays at its end. If at is 0, it means the present.
+// replayCluster responds to the page "Live cluster" from a recording of a cluster. The recording
+// plays once, starting with the first request, and then stays at its end. The parameter "at" is the
+// time to show, and 0 means the time that the playback has reached.
 async function replayCluster(address, at) {
   if (!recording) {
     const response = await fetchFile(top + "cluster.json", "recording");

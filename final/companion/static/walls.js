@@ -1,9 +1,12 @@
-// This module works out where a partition of the network runs through the ring of nodes.
+// This module works out where to draw a wall, the line that shows a partition of the network in a
+// picture of nodes that form a ring. Nodes are identified by their positions in the ring, which
+// start at 0.
 
 import { range } from "./draw.js";
 
-// sidesOf divides count nodes into groups between which no message can pass, given the [from, to]
-// pairs that are cut. It returns the groups as lists of positions, the largest group first.
+// sidesOf divides the nodes into groups, such that no message can pass from one group to another.
+// It is given the number of nodes, and the links that are cut as [from, to] pairs. It returns each
+// group as a list of positions, with the largest group first.
 export function sidesOf(count, cuts) {
   const isCut = (from, to) => cuts.some(cut => cut[0] === from && cut[1] === to);
 

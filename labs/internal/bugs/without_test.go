@@ -25,9 +25,9 @@ func main() {
 }
 `
 
-// Each case plants a bug in the program counting. The expected effect consists of how the program ended, and a diff
-// of the first paragraph of its output that has changed. Without a bug, the program prints the paragraph "1. Votes in
-// en", and then the paragraph "2. Ballots" with the lines a, b, c, "vote 1" and "vote 2".
+// The function Without runs a program twice, with and without a bug. It must report how the run with the bug ended,
+// and show the difference in the first paragraph that differs. Here the correct program prints "1. Votes in en",
+// and then the paragraph "2. Ballots" with the lines a, b, c, "vote 1" and "vote 2".
 func TestWithoutShowsTheEffectOfABug(t *testing.T) {
 	testenv.Long(t)
 	root := small(t)

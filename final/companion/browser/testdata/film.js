@@ -1,6 +1,7 @@
 // film clicks through the demonstration on the site's home page, and returns a recording of it as
-// the text of an animated SVG file. A code host runs no scripts in a picture, so the motions of
-// motion.js are translated into CSS animations. The argument is the function in still.js.
+// the text of an animated SVG file. A site such as GitHub runs no scripts in a picture, so the
+// motions of motion.js are translated into CSS animations. The argument is the function in
+// still.js, which converts a picture into the text of an SVG file.
 //
 // The test evaluates this whole file as one expression, so it must hold nothing but this function.
 async function film(still) {
@@ -10,7 +11,8 @@ async function film(still) {
   const restMillis = 900;
   const finalRestMillis = 2500;
 
-  // A shot is a group that is visible for a while. Its travelers are the things in it that move.
+  // A shot is an SVG group that is visible for one part of the recording. Its travelers are the
+  // elements in it that move.
   const shots = [];
   let totalMillis = 0;
 
@@ -40,6 +42,8 @@ async function film(still) {
     const cover = stage.querySelector(".motion");
     if (!cover) return;
 
+    // During a motion, motion.js covers the picture with three copies: the new picture, the earlier
+    // one, and one that holds the moving elements.
     const [, earlier, lifted] = cover.children;
     const travelers = [...lifted.querySelectorAll(".on-its-way")].map(element => {
       const keyframes = element.getAnimations().flatMap(({ effect }) => effect.getKeyframes());

@@ -1,5 +1,5 @@
 // still converts a picture on the page into the text of a self-contained SVG file. The file has its
-// own white background, so that it is also readable on a code host with a dark theme.
+// own white background, so that it is also readable on a site such as GitHub with a dark theme.
 //
 // The test evaluates this whole file as one expression, so it must hold nothing but this function.
 function still(picture) {
@@ -109,8 +109,8 @@ function still(picture) {
     return `<pattern id="hatch" ${tile}>${content}</pattern>`;
   }
 
-  // Round the height up to a multiple of 10. Measurements differ slightly between machines, so the
-  // odd offset keeps a shape that ends exactly on a multiple from being rounded either way.
+  // Round the height up to a multiple of 10. Measurements differ slightly between machines, so a
+  // height of about 200 could become either 200 or 210. Subtracting 0.37 first makes it always 200.
   const content = contentSize();
   const width = content.width + 2 * margin;
   const height = Math.ceil((content.height - 0.37) / 10) * 10 + 2 * margin;

@@ -1,7 +1,8 @@
-// This drawing shows log entries changing the v2 tree. A key that expires has a time line, on which
-// only the time in the entries advances.
+// This drawing shows log entries changing the v2 tree. A key that expires also has a time line. Its
+// clock advances only when a log entry carries a later time.
 //
-// The marks are the path of a key, "expiry", "now", "revision", and those of requests.js.
+// The lesson's text can highlight a part of the drawing by naming it in a "mark". The marks are the
+// path of a key, "expiry", "now", "revision", and those of requests.js.
 
 import { html } from "../vendor/preact-htm.js";
 import { ascending, unique } from "../draw.js";

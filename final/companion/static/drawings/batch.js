@@ -3,7 +3,10 @@
 // file, and the copy that a defragmentation left behind. Arrows show where the reader got each
 // record, and a last column shows the consistent index.
 //
-// A mark is the name of a row, or "meta" for the consistent index in the file.
+// A record that has been removed can come back, but only through one of the labs' deliberate bugs.
+//
+// The lesson's text can highlight ("mark") a row by its name, or the consistent index in the file
+// by the name "meta".
 
 import { html } from "../vendor/preact-htm.js";
 import { Cross, Part, Steps, Tile, classes, unique } from "../draw.js";
@@ -86,7 +89,8 @@ function layout(states, mark, width, height) {
   };
 }
 
-// Tray draws the place that holds the records of a row, so that it is visible even when empty.
+// Tray draws the background of a row, so that the row is visible even when it has no records. The
+// row of what a reader sees has a background only while it is highlighted.
 function Tray({ row, marked, view }) {
   if (row === "read" && !marked) return null;
 

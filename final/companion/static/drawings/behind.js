@@ -1,7 +1,7 @@
 // This drawing shows the log in the leader's memory above the progress of a follower. The follower
 // points at the next entry that it needs, and then receives either entries or the whole database.
 //
-// The marks are "snapshot", "kept" and "database".
+// The lesson's text can highlight the parts named "snapshot", "kept" and "database".
 
 import { html } from "../vendor/preact-htm.js";
 import { Arrow, Cross, Drum, range, vertical } from "../draw.js";

@@ -1,5 +1,5 @@
-// This module draws range reads for board.js. The keys of a store lie on a line in sorted order, and
-// each read is a bar below the keys that it finds. A mark names a key.
+// This module draws range reads for board.js. The keys of a store lie on a line in sorted order,
+// and each read is a bar below the keys that it finds. The prop mark names a key to highlight.
 
 import { html } from "../vendor/preact-htm.js";
 import { unique } from "../draw.js";

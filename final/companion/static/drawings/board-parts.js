@@ -1,6 +1,7 @@
-// This module holds the beads and tags of the drawing "board", which several other drawings use
-// too. Each component passes any further attributes, such as those of a thing that moves, on to its
-// outermost element.
+// This module holds two parts of board.js that several other drawings use too. A bead is a circle
+// that stands for a change (a put or a delete of one key), and a tag is a text in a box. Each
+// component passes any further attributes, such as those for motion.js, on to its outermost
+// element.
 
 import { html } from "../vendor/preact-htm.js";
 import { Tile, around, classes, widthOf } from "../draw.js";

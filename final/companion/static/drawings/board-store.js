@@ -1,6 +1,9 @@
-// This module draws a store for board.js. Each key has a row, in which its changes are beads, and a
-// capsule surrounds the changes from each creation of the key to its deletion. A plain store has no
-// history, so its rows hold only a value.
+// This module draws a store for board.js. Each key has a row, in which its changes (puts and
+// deletes) are circles called beads. A capsule surrounds the changes from each creation of the key
+// to its deletion. A plain store has no history, so its rows hold only a value.
+//
+// A frame is one step of the animation. A call is what one client does or receives in a frame.
+// Marks are names of parts that the lesson's text asks to highlight.
 
 import { html } from "../vendor/preact-htm.js";
 import { Arrow, Tile, around, clamp, classes, unique, widthOf } from "../draw.js";
@@ -23,7 +26,7 @@ export function survey(states) {
   };
 }
 
-// Store draws store i of a board.
+// Store draws state.stores[i], with its title and its contents.
 export function Store({ state, i, view }) {
   const store = state.stores[i];
   const box = view.stores[i];
@@ -48,8 +51,8 @@ export function Store({ state, i, view }) {
 }
 
 // layout gives a row to each key that has appeared so far, and a column to each revision that the
-// store will show. The key state.key gets extra room for labels such as mod_revision. If those
-// labels include the version, a phone shows only that key.
+// store will show. One key, named by state.key, gets extra room for labels such as mod_revision. If
+// those labels include the version, a narrow screen shows only that key.
 function layout(state, keysSoFar, i, { wide, stores, surveys }) {
   const box = stores[i];
   const { changes, keys: allKeys, revisions, maxTTL } = surveys[i];
@@ -143,7 +146,8 @@ function Values({ store, past, arrival, i, grid, view }) {
   });
 }
 
-// History draws the contents of a store that keeps its changes. Those that it no longer has are hatched.
+// History draws the contents of a store that keeps its changes. The changes that the store has
+// discarded are hatched.
 function History(props) {
   const { store, past, calls, grid, view } = props;
   const kept = (store.changes ?? []).map(idOf);

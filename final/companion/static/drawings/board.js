@@ -1,10 +1,14 @@
-// This drawing shows programs at the top, the stores that they use at the bottom, and their messages
-// in between. A request travels down, its change joins the store, and the response travels back up.
-// The state is a Board in ch01-intro/demo/board/board.go, or else a range read (board-interval.js).
+// This drawing shows client programs at the top, the stores that they use at the bottom, and their
+// messages in between. A request travels down, its change joins the store as a circle (a "bead"),
+// and the response travels back up. The Raft log may be drawn in place of the clients.
 //
-// A mark is a list such as "revision, size version, size 3". Each item is "revision", "index", "log",
-// or a key followed by a revision, a field, "value" or "lease". Without a mark, the changes that the
-// frame has written or delivered are highlighted.
+// The state of each frame, or step of the animation, is a Board in ch01-intro/demo/board/board.go,
+// or else a range read (board-interval.js). A call is what one client does or receives in a frame.
+//
+// The lesson's text selects what to highlight with a "mark". For a key named size, a mark might be
+// "revision, size version, size 3". Each item is "revision", "index", "log", or a key followed by a
+// revision, a field, "value" or "lease". Without a mark, the changes that the frame has written or
+// delivered are highlighted.
 
 import { html } from "../vendor/preact-htm.js";
 import { Arrow, Cross, centerOf, clamp, classes, fit, hue, sum, widthOf } from "../draw.js";
@@ -51,8 +55,8 @@ function Board({ state, states, step, width, height, mark, say }) {
   `;
 }
 
-// layout returns a box for each client or log entry, and for each store. It looks at all boards of
-// the part, so that the boxes keep their places.
+// layout returns a box for each client or log entry, and for each store. It is given the states of
+// a whole series of frames, so that the boxes keep their places throughout that series.
 function layout(boards, width, height) {
   const wide = width >= 600;
   const last = boards.at(-1);

@@ -1,6 +1,7 @@
 // This drawing shows a whole B+ tree, and highlights the pages that a series of commits wrote. The
-// leaves of each branch are packed into a block, column by column. Below the tree, one bar for each
-// frame compares how many pages were written. Pressing a bar goes to its frame.
+// leaves of each branch are packed into a block, column by column. Each frame, or step of the
+// animation, shows a different series. Below the tree, one bar for each frame compares how many
+// pages were written. Pressing a bar goes to its frame.
 
 import { html } from "../vendor/preact-htm.js";
 import { Part, Tile, around, pressable, sum } from "../draw.js";
@@ -84,8 +85,9 @@ function LevelNames({ state, view, say }) {
   `;
 }
 
-// InnerPage draws a page above the leaves. A commit writes the pages from the bottom up, and the
-// meta page last.
+// InnerPage draws a page above the leaves, with the number of times that it was written. The
+// written pages appear from the bottom up, because a commit writes them in that order and the meta
+// page last.
 function InnerPage({ page, x, level, step, view, say }) {
   const { boxWidth: width, boxHeight: height } = view;
   const y = view.levelY(level);

@@ -1,7 +1,10 @@
-// This drawing shows a request passing through two checks. The request's header travels along a
-// track until a gate stops it. Below each gate is the part of the auth store that it consults.
+// This drawing shows a request passing through two auth checks, which are drawn as gates: whether
+// its auth revision is still current, and whether its user has permission. The request's header
+// travels along a track until a gate stops it. Below each gate is the part of the auth store that
+// it consults.
 //
-// The marks are "current" and "permitted" for the gates, and those of requests.js.
+// A mark names what to highlight: the gate "current" or "permitted", or one of the parts that
+// requests.js draws, such as "result".
 
 import { html } from "../vendor/preact-htm.js";
 import { Arrow, Cross, horizontal, hue } from "../draw.js";
@@ -137,7 +140,9 @@ function Gate({ name, x, isClosed, view }) {
   `;
 }
 
-// Recovery shows an entry that a crash has interrupted, or the replay of that entry.
+// Recovery shows what a log entry does to the auth revision around a crash. Either the member
+// crashes while applying the entry, or it replays the entry after the restart. A replayed entry is
+// skipped, or else takes effect again and changes the auth revision.
 function Recovery({ state, before, current, view }) {
   const hasEffect = state.authRevision !== before.authRevision;
   const outcome = state.applied < state.index ? "crash" : hasEffect ? "again" : "skipped";
@@ -168,6 +173,7 @@ function Recovery({ state, before, current, view }) {
 }
 
 // Accounts draws the auth revision, and the chain from the user through the role to its permission.
+// If the request needs a permission that the role lacks, an extra box names it.
 function Accounts({ state, view }) {
   const { accountsY: y, say } = view;
   const pitch = view.wide ? 110 : 76;

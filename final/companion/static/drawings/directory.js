@@ -1,9 +1,12 @@
-// This drawing shows the data directory of a member, with one row for each file. Below the files is
-// what reading them finds, or else the calls to the disk, with a handle that chooses when the power
-// fails. While a segment is being created, its row shows every record. Otherwise all rows share an
-// axis of log indexes, which shows the part of the history that each file holds.
+// This drawing shows the data directory of a member, with one row for each file. While a WAL
+// segment is being created, its row shows every record. Otherwise all rows share an axis of log
+// indexes, which shows the part of the history that each file holds.
 //
-// A mark is the path of a file or directory, or the text of a record.
+// Below the files is either the result of reading them, or a series of calls to the disk. In the
+// second case, the reader drags a slider, called the handle, to choose the call after which the
+// power fails. An outcome is what a restart may then find: a log or an error.
+//
+// A mark names what to highlight. It is the path of a file or directory, or the text of a record.
 //
 // The lesson hides some parts until it has explained them, by CSS classes such as "file-lock".
 
@@ -157,7 +160,7 @@ function layout(state, states, width, height) {
   };
 }
 
-// Box draws a box with the first of the labels that fits.
+// Box draws a box with the first of the labels that fits, and a halo if the box is highlighted.
 function Box(props) {
   const { labels = [], width, isMarked } = props;
   const text = labels.find(label => widthOf(label) <= width - 2);
@@ -191,7 +194,8 @@ function Bar({ labels, view, ...box }) {
   `;
 }
 
-// Axis numbers the columns, and explains the symbols in the rows.
+// Axis labels each column with its log index. It also draws a legend for the padlock, which means a
+// locked file, and for the diamond, which means a snapshot record.
 function Axis({ view, say }) {
   const y = view.top - 8;
   const diamondX = view.width - widthOf(say("snapshot record"), 6.4) - 12;
@@ -256,7 +260,8 @@ function Directories({ state, view, mark, say }) {
   `;
 }
 
-// Name draws the name of a file or directory in a box whose style shows whether it is on disk.
+// Name draws the name of a file or directory in a box. The style of the box shows whether the name
+// is on disk. It is not if file.unnamed is set, which means that the directory entry is unsynced.
 function Name({ file, mark, ...box }) {
   const look = lookOf(file, file.unnamed, "neutral") + " t0";
   const labels = [nameOf(file) || file.path];
@@ -319,8 +324,8 @@ function placeRecords(file, view) {
   }));
 }
 
-// Segment draws the records of a WAL file and its unused space. A new record moves in from the
-// handle, which shows the call to the disk that writes the record.
+// Segment draws the records of a WAL file and its unused space. A new record is animated from the
+// handle to its place, because the handle is at the call that writes the record.
 function Segment({ file, row, state, view, mark, say }) {
   const height = view.boxHeight;
   const records = placeRecords(file, view);
@@ -361,8 +366,8 @@ function Segment({ file, row, state, view, mark, say }) {
   `;
 }
 
-// kindOf returns the kind of a file outside the WAL, such as "snap" or "backup". The kind is also
-// the key under which say finds the file's description.
+// kindOf returns the kind of a file outside the WAL, such as "snap" or "backup". Passing the kind
+// to say() gives the file's description in the reader's language.
 function kindOf({ path, gone }) {
   if (gone) return "gone";
   if (path.startsWith("/")) return "backup";
@@ -379,9 +384,9 @@ function labelsOf(file, say) {
   return [say(kind, keys), keys, say("has keys")];
 }
 
-// Snapshot draws a snapshot, a database or a backup as a bar over the entries whose result it
-// holds. For motion.js, the bar is identified by its content and not by its path, so it slides to
-// another row when its file is renamed.
+// Snapshot draws a snapshot, a database or a backup as a bar over the log indexes that it covers.
+// The animation identifies the bar by the file's content and not by its path, so the bar slides to
+// another row when the file is renamed.
 function Snapshot({ file, view, say }) {
   const kind = kindOf(file);
   const reach = reachOf(file);
@@ -459,8 +464,9 @@ function RecoveredLog({ log, wrong, y, view, say }) {
   `;
 }
 
-// PowerCut draws the calls to the disk, and under them a bar for each thing that a restart may find.
-// The handle's line crosses the bars that are possible if the power fails at that point.
+// PowerCut draws the calls to the disk from left to right, and under them a bar for each outcome.
+// The handle can stop at each call in view.stops. A vertical line from the handle crosses the bars
+// of the outcomes that are possible if the power fails after that call.
 function PowerCut({ state, step, view, say, go }) {
   const { wide, stops, width, callWidth, footerY: y } = view;
   const centers = stops.map(stop => ({ ...stop, x: stop.x - callWidth / 2 }));
@@ -509,7 +515,8 @@ function describe(text, say) {
   return log.snapshot ? `${say("snapshot", log.snapshot)} + ${entries}` : entries;
 }
 
-// Possibility draws one outcome as a bar under the calls after which it is possible.
+// Possibility draws one outcome as a bar. The bar spans every call after which a power failure can
+// lead to that outcome.
 function Possibility({ text, y, state, view, say }) {
   const outcomeIn = ({ found }) => found.find(outcome => outcome.text === text);
   const stops = view.stops.filter(outcomeIn);
@@ -522,7 +529,8 @@ function Possibility({ text, y, state, view, say }) {
   if (!firstWrong)
     return html`<${Bar} labels=${[label]} ...${{ x, y, width, view }} ...${style} />`;
 
-  // The outcome is harmless until Save returns, so only the end of its bar is red.
+  // This outcome loses data, which is harmless until Save returns. So only the end of its bar is
+  // red.
   const harmX = firstWrong.x - view.callWidth + 2;
   const row = { y, height: view.boxHeight };
   const harm = { x: harmX, width: x + width - harmX, labels: ["✕"] };

@@ -1,6 +1,7 @@
-// This module draws the calls of the v2 client for history.js. Each row has a Go call above the
-// parts of its HTTP request. The arrow of a write ends below the change that it has made. The arrow
-// of a read or of a failed request ends below the latest change.
+// This module draws the calls of the v2 client for history.js, which shows the store's changes on
+// an axis at the top. Each call gets a row with its Go code and, under the code, the parts of its
+// HTTP request. An arrow leads from the request to the column of a change. For a write, that is the
+// change that it made. For a read or a failed request, it is the latest change.
 
 import { html } from "../vendor/preact-htm.js";
 import { Arrow, Cross, classes, sum } from "../draw.js";

@@ -1,9 +1,11 @@
-// This drawing shows the history of a store on an axis. Below it, each watch request is a band over
-// the revisions that it covers, and a cursor shows the progress of its caller. The state is a
-// historyPicture in ch08-client/demo/history_picture.go.
+// This drawing shows the changes of a store as beads on an axis of revisions. Below the axis, each
+// watch request is a band over the revisions that it covers, and a cursor shows how far the
+// watching program (the caller) has received them. Some pictures show the calls of the v2 client
+// instead of bands. The state is a historyPicture in ch08-client/demo/history_picture.go.
 //
-// A mark is the text of a change, a header or a part of an exchange. Without a mark, the event
-// that has just arrived is highlighted, or else the cursor that has just moved.
+// A mark names what to highlight. It is the text of a change, of a band's header or of a part of an
+// HTTP request. Without a mark, the event that has just arrived is highlighted, or else the cursor
+// that has just moved.
 
 import { html } from "../vendor/preact-htm.js";
 import { Arrow, Cross, Part, clamp, classes, horizontal, range } from "../draw.js";
@@ -49,8 +51,8 @@ export function Drawing({ state, states, step, width, height, mark, say }) {
 }
 
 // layout gives a column to each revision, starting with the one at which the first watch was
-// created. Each watch request, or band, gets a row. The argument last is the final state in this
-// part of the scene.
+// created, and a row to each band. It uses the last state of a series of pictures, which has all
+// the revisions and bands, so that the columns and rows stay in place throughout the series.
 function layout(last, width, height) {
   const { changes, bands } = last;
   const wide = width >= 600;
@@ -112,8 +114,11 @@ function History({ state, view, mark, say }) {
 }
 
 // Band draws a watch request as a bar up to the last revision that the caller has seen, followed by
-// an arrow while the request is waiting for more. Bands of the kind "watch" each have their own
-// cursor. A "stream" or a "request" replaces the band before it, so only the last one has a cursor.
+// an arrow while the request is waiting for more.
+//
+// Bands of the kind "watch" are independent watches, so each has its own cursor. Bands of the kinds
+// "stream" (a v3 stream) and "request" (a v2 long poll) are successive attempts of a single watch,
+// so only the last one has a cursor.
 function Band(props) {
   const { band, i, state, view, mark, say } = props;
   const y = view.y(i);
@@ -164,8 +169,8 @@ function Cursor({ x, y, half, band, i, previous, view, mark, say }) {
   `;
 }
 
-// Event draws a change as a bead on the band of a watch, labeled with its fate. If the member has
-// sent the change, the bead moves down from the axis of the history.
+// Event draws a change as a bead on the band of a watch. Its label is the fate of the event, such
+// as "delivered" or "lost". If the server has sent the event, the bead moves down from the axis.
 function Event({ revision, fate, i, previous, view, mark, say }) {
   const place = { x: view.x(revision), y: view.y(i), r: view.r };
   const missed = fate !== "delivered";

@@ -1,9 +1,13 @@
-// This drawing shows the in-memory key index above the records in the file. The revisions run from
-// left to right, with one column per record. Each key has a lane, in which a capsule is a
-// generation and a bead is a revision. A line leads from each bead down to its record. The last row
-// shows the bbolt key of one record byte by byte or, around the crash, the entries of the WAL.
+// This drawing shows the in-memory key index above the records in the bbolt file. The revisions run
+// from left to right, with one column per record. Each key has a lane, in which a bead is a
+// revision and a capsule is a generation (the key's life from creation to deletion). A line leads
+// from each bead down to its record.
 //
-// A mark is a comma-separated list of the revisions of records.
+// The drawing shows one frame, or still picture, of a recorded demo, in which the member also
+// crashes and restarts. The last row shows the entries of the WAL in the frames around that crash,
+// and otherwise the bbolt key of one record, byte by byte.
+//
+// A mark lists the revisions of the records to highlight, separated by commas.
 
 import { html, useState } from "../vendor/preact-htm.js";
 import { Arrow, Cross, Disc, Handle, NumberLine, Part, Tile } from "../draw.js";
@@ -180,8 +184,9 @@ function LostIndex({ view, say }) {
   `;
 }
 
-// Log draws each entry of the WAL below the records that it makes, and a bar at the consistent index
-// in the file. The entries that have been applied again after the crash get an arrow.
+// Log draws each entry of the WAL below the records that applying it creates. A vertical bar shows
+// the consistent index that is saved in the file. The entries after the bar get an arrow once they
+// have been applied again after the crash.
 function Log({ frames, state, view, say }) {
   const y = view.lastRowY;
   const height = 24;
@@ -253,6 +258,7 @@ function Generations({ name, state, view, isMarked, say }) {
     const last = revs.at(-1);
     const from = view.centerX(revs[0]) - overhang;
     const to = isTombstone(last) ? view.centerX(last) + overhang : view.mainEnd(state.rev) - 6;
+    // The slider draws a line at the compacted revision, so the name must stay clear of that line.
     const isAtHandle = view.wide && revs[0].startsWith(state.compacted + ".0");
     const nameX = isAtHandle ? view.columnX(revs[0]) : from;
     const hasCaption = view.columnWidth > 125 && revs.length > 1;
@@ -288,7 +294,8 @@ function Bead({ rev, x, y, recordY, marked }) {
   `;
 }
 
-// Record draws a record in the file. It gets a cross if a compaction removed it by mistake.
+// Record draws a record in the file. It gets a cross if a compaction removed it although a read or
+// a watch still needs it.
 function Record({ record, state, view, isMarked, say, onChoose }) {
   const width = view.columnWidth - 10;
   const height = view.recordHeight;

@@ -1,8 +1,10 @@
-// This drawing shows a member's disk above its memory. Each value in memory is in the column of the
-// entry that wrote it, and so is its copy in the snapshot that replaces that entry. See the method
-// frame in ch03-etcdraft/demo/kvstore_picture.go for the state of a frame.
+// This drawing shows a member's disk above its memory. Each log entry has a column. A value in
+// memory is drawn in the column of the entry that wrote it. Once a snapshot has replaced that
+// entry, the snapshot's copy of the value is drawn there too. The state comes from the method
+// "frame" in ch03-etcdraft/demo/kvstore_picture.go.
 //
-// A mark is the index of an entry, a key such as "owner", a member such as "S2", or "snapshot".
+// A mark names what to highlight: the index of an entry, a key such as "owner", a member such as
+// "S2", or "snapshot".
 
 import { html } from "../vendor/preact-htm.js";
 import { Arrow, Cross, around, hue, sum } from "../draw.js";
@@ -33,8 +35,8 @@ export function Drawing({ state, states, width, height, mark, say }) {
   `;
 }
 
-// layout gives a column to each log entry of the scene. An entry without a command gets a narrow
-// one.
+// layout gives a column to each log entry that occurs in any of the states. An entry without a
+// command gets a narrow column.
 function layout(states, width, height) {
   const wide = width >= 600;
   const allEntries = states.flatMap(state => state.entries);
@@ -68,7 +70,8 @@ function Snapshot({ state, view, glowOf, say }) {
   `;
 }
 
-// valueIn returns the value of a key, or the address of a member, in the data of a snapshot.
+// valueIn looks up a key in the data of a snapshot, where keys and values are in base64. If key is
+// a member's name such as "S2", it returns the address of that member.
 function valueIn(snapshot, key) {
   const pair = snapshot.pairs.find(pair => atob(pair.key) === key);
   return pair ? atob(pair.val) : snapshot.members?.[key.slice(1)];

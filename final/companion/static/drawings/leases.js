@@ -1,8 +1,12 @@
 // This drawing follows one lease along a time axis in seconds. From top to bottom, its rows show
-// how long the client was promised that the lease would last, when it expires on each of the two
-// members, the lease's entries in the Raft log, and the lifetime of the key attached to it.
+// how long the client was promised that the lease would last, when it expires on each of the
+// members S1 and S2, the lease's entries in the Raft log, and the lifetime of the attached key,
+// "lock".
 //
-// A mark is the name of a row: "client", "S1", "S2", "log" or "key".
+// A step is something that happens to the lease, such as a renewal. A member is primary while it
+// acts as the leader, and so expires leases. The handle is a slider at the current time.
+//
+// A mark names the row to highlight: "client", "S1", "S2", "log" or "key".
 
 import { html } from "../vendor/preact-htm.js";
 import { Cross, Disc, Handle, NumberLine, Part, grown, range } from "../draw.js";
@@ -35,7 +39,8 @@ import { thing } from "../motion.js";
  * @property {number} [extended] The seconds that a promotion added.
  */
 
-// changedRows maps each kind of step to the row that it changes.
+// changedRows maps each kind of step to the row that is highlighted after it. In the step "look",
+// S2 checks for expired leases and finds none.
 const changedRows = {
   grant: "log",
   checkpoint: "log",
@@ -161,8 +166,8 @@ function Bar({ row, from, to, text, inMemory, markedRow, view, children, inset =
   const halo = { ...grown({ width, height }, 4), rx: 8 };
   const plainLook = marked ? "marked" : "record";
 
-  // The key's bar grows as time passes, so it moves first. A deadline moves only after the request
-  // has arrived.
+  // Animations with a lower turn play first. The key's bar shows time passing, so it grows first.
+  // The other bars end at a deadline, which moves only after the request has arrived.
   const turn = row === "key" ? 0 : 1;
   const motion = view.motion(row, { grows: "right", turn });
   const haloMotion = view.motion(`${row} halo`, { turn });
@@ -187,7 +192,8 @@ function ClientRow({ state, markedRow, view, say }) {
   `;
 }
 
-// Renewals draws an arrow from the client to S1 for each renewal, and explains the current one.
+// Renewals draws an arrow from the client to S1 for each renewal. If one has just succeeded, a note
+// says so. Except on a phone, the note also says whether S1 asked a majority first.
 function Renewals({ renewals, state, view, say }) {
   if (renewals.length === 0) return null;
 
@@ -226,7 +232,8 @@ function Refusal({ time, view, say }) {
   return html`<text x=${x} y=${view.renewalsY + 3} class="bad clear refusal">${text}</text>`;
 }
 
-// MemberRow draws the lane of member i, and below it the lease's expiry on that member.
+// MemberRow draws the lane (the timeline) of member i, and below it the lease's expiry on that
+// member.
 function MemberRow({ i, state, past, markedRow, view, say }) {
   const member = state.members[i];
   const y = view.laneY(member.name);
@@ -246,7 +253,7 @@ function MemberRow({ i, state, past, markedRow, view, say }) {
   `;
 }
 
-// PrimaryPeriod thickens the lane of member i for as long as it was the primary.
+// PrimaryPeriod thickens the timeline of member i for as long as it was the primary.
 function PrimaryPeriod({ i, y, state, past, view }) {
   const isPrimary = moment => moment.members[i].primary;
   const began = past.find(isPrimary)?.now;
@@ -275,7 +282,9 @@ function ExpiryBar({ member, state: { fault }, markedRow, view, say }) {
   `;
 }
 
-// NoExpiry explains why a member has no bar, on whichever side of the handle has more room.
+// NoExpiry draws a note for a member on which the lease has no expiry time: either the lease never
+// expires there, or the member does not have it. The note is on the side of the handle that has
+// more room.
 function NoExpiry({ member, state, view, say }) {
   let reason = "gone";
   if (member.knows) reason = view.wide ? "never" : "no expiry";
@@ -344,8 +353,9 @@ function KeyRow({ state, past, markedRow, view }) {
   `;
 }
 
-// Fault outlines a period in red. In the client's row, this is time that the client was promised
-// but S2 does not grant, so a line leads down to where the lease ends on S2.
+// Fault outlines in red a period by which the lease ends too early or too late on S2. If it ends
+// too early, the period is in the client's row, and a line leads down to where the lease ends on
+// S2.
 function Fault({ fault, view }) {
   const x = view.x(fault.from);
   const y = view.y[fault.row];

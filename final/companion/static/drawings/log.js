@@ -1,11 +1,11 @@
 // This drawing shows the records of one WAL segment, to scale. During a Save, they sink through
 // three lanes: the process's buffer, the page cache and the disk. Otherwise they are in one row,
-// and a handle may move some damage along it. Below the records are the bytes of one of them, the
-// error that the damage causes, and what a restart finds. For an intact file, the drawing shows
-// instead how each record changes the log that is being read.
+// and the file may be damaged. Below the records are the bytes of one of them, the error that the
+// damage causes, and what a restart finds. For an intact file, the drawing shows instead how each
+// record changes the log that is being read.
 //
-// A mark is the offset of a record, optionally followed by one of its fields, as in "64 checksum".
-// The mark "torn" highlights the conditions for a torn write.
+// A mark names what to highlight. It is the offset of a record, optionally followed by one of its
+// fields, as in "64 checksum". The mark "torn" highlights the conditions for a torn write.
 //
 // The lesson hides some parts until it has explained them, by CSS classes such as "framing".
 
@@ -56,19 +56,20 @@ const zerosDrawn = 28; // The number of bytes to draw after the last record, exc
 const sectorBytes = 512;
 const headerRecords = 3; // Every log begins with these. A phone omits them unless there is damage.
 
-// lanes lists the places that hold a record during WAL.Save, from top to bottom. The note says
-// where the data is, and next is the system call that moves it to the lane below.
+// lanes lists the places that hold a record during WAL.Save, from top to bottom. The field "note"
+// says where the data is, and "next" is the system call that moves the data to the lane below.
 const lanes = [
   { name: "buffer", note: "process", next: "write" },
   { name: "written", note: "cache", next: "fdatasync" },
   { name: "synced", note: "disk" },
 ];
 
-// holdsEntries reports whether a record's text names an entry, such as "3/t1" for index 3 and term
-// 1.
+// holdsEntries reports whether a record holds a log entry. The text of such a record looks like
+// "3/t1", which means index 3 and term 1.
 const holdsEntries = record => record.text.includes("/");
 
-// hueOf returns the color of the last term in a record's text.
+// hueOf returns the color for the Raft term in a text such as "3/t1", which is an entry of term 1.
+// If the text names several entries, the last one counts.
 const hueOf = text => hue(Number(text.split("/t").slice(1).at(-1)));
 
 const splitBytes = hex => hex.match(/../g);
@@ -319,7 +320,10 @@ function FileRow({ view, say }) {
   `;
 }
 
-// lookOf returns the CSS class that shows how durable a record is, or "" for a plain box.
+// lookOf returns the CSS class that shows how durable a record is, or "" for a plain box. The file
+// holds only zeros from the offset state.zeros on, and a restart can read it up to the offset
+// state.read. isChosen is true for the record whose bytes are shown, which is the damaged one if
+// there is damage.
 function lookOf(record, isChosen, state, view) {
   if (record.at >= state.zeros) return "gone";
   if (record.at < state.read) return holdsEntries(record) ? "disk" : "";
@@ -380,8 +384,9 @@ function Break({ x, height }) {
   return [0, height].map(y => html`<path class="drawn" d="M${x - 5} ${y + 4}l4 -8m2 8l4 -8" />`);
 }
 
-// fieldsOf returns the fields of a record as it was saved. Their from and to are positions in the
-// result of listedBytes. That list shortens a long record, and omitted says by how many bytes.
+// fieldsOf returns the fields of a record as it was saved. The range of each field, {from, to},
+// refers to the list that listedBytes returns. That list leaves out the middle of a long record,
+// and the argument "omitted" is how many bytes shorter it is than the record.
 function fieldsOf(record, omitted) {
   const lengthEnd = 8;
   const [typeEnd, checksumEnd, dataEnd] = record.ends;
@@ -609,8 +614,9 @@ function RestartLine({ x, y, label, indent, restart, view, say }) {
   `;
 }
 
-// Damage points at the damage: with a handle if other frames have the same kind of damage at other
-// offsets, and otherwise with a cross.
+// Damage points at the place where the file is damaged. If the demo has recorded the same kind of
+// damage at several offsets, it draws a slider that moves among those pictures (frames). Otherwise
+// it draws a cross.
 function Damage({ state, frames, step, view, say, go }) {
   if (!state.damage) return null;
 

@@ -1,9 +1,9 @@
-// This drawing shows the select of node.run between its callers and the application. Each channel
-// is a wire, with a switch if the loop can turn it off. Raft's log is at the bottom. See the type
-// goroutines in ch03-etcdraft/demo/run_picture.go for the state of a frame.
+// This drawing shows the select loop of node.run, with its callers on the left and the application
+// on the right. Each channel is a wire, with a switch if the loop can turn it off. Raft's log is at
+// the bottom. The state is the type "goroutines" in ch03-etcdraft/demo/run_picture.go.
 //
-// A mark is the label of a position in the log, such as "commit 3". Without a mark, the latest call
-// or Ready is highlighted.
+// A mark names the position in the log to highlight, such as "commit 3". Without a mark, the latest
+// call or Ready is highlighted.
 
 import { html } from "../vendor/preact-htm.js";
 import { Arrow, classes, horizontal, hue, range } from "../draw.js";
@@ -120,7 +120,8 @@ function Wire({ name, state, step, view }) {
   `;
 }
 
-// Call draws the latest call on a channel. A phone shows only the current one, in shorter lines.
+// Call draws the latest call on a channel, and its result. A phone shows it in shorter lines, and
+// only for the channel that the picture is about (state.via).
 function Call({ channel, state, view, glowOf }) {
   if (!view.wide && channel !== state.via) return null;
 
@@ -132,7 +133,9 @@ function Call({ channel, state, view, glowOf }) {
   return html`<${Box} ...${box} y=${y} width=${view.side - 4} glow=${glowOf(channel)} />`;
 }
 
-// Application draws the Ready that the application is handling, or the one that it has not taken.
+// Application draws the Ready that the application is handling, or one that it has been offered but
+// has not taken. Below that, it may draw a call to Advance, or a message that arrived through
+// EarlyReady while the application was busy.
 function Application({ state, view, glowOf, say }) {
   const { wide, side, loop, rowY } = view;
   const x = view.width - side / 2;

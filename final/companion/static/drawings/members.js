@@ -1,8 +1,10 @@
 // This drawing shows the members of a cluster twice: as the nodes that Raft knows, with a fence
-// around the voters, and as the records in RaftCluster. Above them is either the log of changes, or
-// the votes that are available for a majority. The first member is the leader.
+// around the voters, and as cards for the records in RaftCluster. Above them is either the log of
+// membership changes, or the votes that are available for a majority. The first member is the
+// leader.
 //
-// The marks are "node NAME", "card NAME", "majority", and those of requests.js.
+// A mark names what to highlight: "node NAME", "card NAME", "majority", or one of the parts that
+// requests.js draws, such as "result".
 
 import { html } from "../vendor/preact-htm.js";
 import { Cross, Disc, hue, unique } from "../draw.js";
@@ -78,7 +80,8 @@ function layout(props) {
   };
 }
 
-// Changes draws the log. A request that gets no entry turns back before it reaches the log.
+// Changes draws the log, with the current request and its response. If the request is refused
+// before it is proposed, it gets no entry, so its arrow stops short of the log.
 function Changes({ state, states, view }) {
   function withOutcome(entry) {
     const { result } = states[entry.step];
@@ -167,12 +170,14 @@ function Fence({ voters, view }) {
 }
 
 // Member draws a node, the leader's link to it, and below it a card with its record in RaftCluster.
+// The card is red if its role (listed) differs from the member's role in Raft.
 function Member({ name, x, state, view }) {
   const { nodeY: y, r, wide, say } = view;
   const { address, role, listed } = state.members[name];
   const isLeader = name === view.names[0];
   const isRunning = state.running?.[name];
   const shape = isLeader ? "leader" : isRunning === false ? "down" : "follower";
+  // state.running, if it is set, leaves out the members that have never started.
   const note = state.running && isRunning === undefined ? "unstarted" : role === "learner" && role;
 
   const leaderX = view.memberX(view.names[0]);

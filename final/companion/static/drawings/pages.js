@@ -1,7 +1,8 @@
 // This drawing shows the trees in a bbolt file, and below them the same pages in the order of the
-// file. Each meta page has a column for its tree, and so does an open reader.
+// file. Each meta page has a column for its tree, and so does an open read transaction.
 //
-// A mark is a list of pages, such as "4 5". Without one, the pages just written are highlighted.
+// A lesson says what to highlight with a mark, which here is a list of page IDs such as "4 5".
+// Without a mark, the pages that were just written are highlighted.
 
 import { html } from "../vendor/preact-htm.js";
 import { Cross, Part, Steps, around, classes, range, unique } from "../draw.js";
@@ -24,8 +25,9 @@ import { thing } from "../motion.js";
  * @property {number[]} [records]
  */
 
-// levels describes each level of a tree. The depth is its vertical position, from 0 at the top to 1
-// at the bottom. The turn orders the animation, which follows a commit from the leaves up.
+// levels describes each level of a tree. The field "depth" is the level's vertical position, from 0
+// at the top to 1 at the bottom. Levels with a lower "turn" are animated first, so that the
+// animation follows a commit from the leaves up.
 const levels = {
   meta: { depth: 0, turn: 4 },
   root: { depth: 0.27, turn: 2 },
@@ -36,8 +38,8 @@ const savingTurn = 3; // The other pages reach the file before the meta page is 
 
 const isReader = tree => tree.meta < 0;
 
-// nameOf returns the name by which motion.js knows a page. The name includes the page's contents,
-// so that a page that has been reused is animated as a new one.
+// nameOf returns the name that identifies a page in animations (see motion.js). The name includes
+// the page's contents, so that a page that has been reused is animated as a new one.
 const nameOf = (id, pages) => `page ${id}: ${pages[id].records ?? pages[id].below}`;
 
 function pagesOf(tree, pages) {
@@ -148,7 +150,8 @@ function Box({ id, x, y, width, height, label, note, motion, state, isMarked }) 
   `;
 }
 
-// Hatching covers a free page that is highlighted, on which the usual pattern would be too pale.
+// Hatching draws diagonal lines over a free page that is highlighted. All free pages are hatched,
+// but their usual pattern would be too pale to see on the highlight.
 function Hatching(box) {
   const spacing = 7;
   const count = (box.width + box.height) / spacing;
@@ -179,7 +182,8 @@ function Meta({ tree, ...shared }) {
   `;
 }
 
-// TreePage draws a page of a tree. A new page emerges from the page that it replaces.
+// TreePage draws a page of a tree. A page that has just been written is animated as a copy that
+// moves out of the page it replaces.
 function TreePage({ id, ...shared }) {
   const { state, view, say } = shared;
   const { trees, pages } = state;
@@ -200,7 +204,7 @@ function TreePage({ id, ...shared }) {
   `;
 }
 
-// File draws all pages in a row. Those that were just written drop into it from the tree.
+// File draws all pages in a row. Pages that were just written move down from the tree into the row.
 function File(shared) {
   const { state, view, say } = shared;
   const { pages, pending } = state;

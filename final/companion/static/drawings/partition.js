@@ -1,6 +1,7 @@
-// This drawing shows three members, each with its own history of one key. A wall cuts the last member
-// off from the others. On the right, a client of that member collects the results of its calls. The
-// state is a partition in ch08-client/demo/cutoff_picture.go.
+// This drawing shows three members, each with its own history of one key. A network partition,
+// drawn as a wall, cuts the last member off from the others. On the right, a client of that member
+// collects the results of its calls. The data comes from the type partition in
+// ch08-client/demo/cutoff_picture.go.
 
 import { html } from "../vendor/preact-htm.js";
 import { Arrow, Cross, Disc, around, classes, hue, unique } from "../draw.js";
@@ -15,7 +16,7 @@ import { Bead, Tag } from "./board-parts.js";
  * @property {string} result
  */
 
-// These results mean that the member has sent nothing.
+// A call has one of these results if the member has sent nothing to the client.
 const silences = ["nothing", "no response"];
 
 /** @param {import("../pane.js").DrawingProps<Partition>} props */
@@ -52,8 +53,8 @@ export function Drawing({ state, states, past, width, height, say }) {
 }
 
 // layout puts the client to the right of the member that it talks to. On a phone, the client is
-// below that member, and shows only one call. The field "side" says whether a member's history is
-// drawn above (-1) or below (1) the member.
+// below that member, and shows only one call. Each member's position has a field "side", which says
+// whether its history is drawn above it (-1) or below it (1).
 function layout(width, height) {
   const wide = width >= 600;
   const client = wide
@@ -101,7 +102,8 @@ function Links({ state, view }) {
   `;
 }
 
-// Member draws a node and its history. A new change comes from the leader.
+// Member draws a member as a disc, next to its history of the key. A new change to the key is
+// animated as moving from the leader into that history.
 function Member({ member, x, y, side, state, view, say }) {
   const { name, term, leader, changes } = member;
   const isLeader = leader === name;
@@ -142,7 +144,8 @@ function Member({ member, x, y, side, state, view, say }) {
   `;
 }
 
-// Call draws one of the client's calls. Its line is an arrow only while the member sends a result.
+// Call draws one of the client's calls, its latest result, and a line from the member to that
+// result. The line becomes an arrow when the result has just arrived.
 function Call({ call, result, marked, place, view, say }) {
   const member = view.members.at(-1);
   const from = view.wide

@@ -1,12 +1,15 @@
-// This drawing shows a cluster that runs on the raft library. On the left is the ring of nodes with
-// their messages, and on the right are their logs. The line below each log depends on the topic of
-// the scene: the leader's Progress, the votes, or the voters. A phone shows either the ring or the
-// logs, whichever the mark is about. The other topics have their own views in the folder progress.
+// This drawing shows a cluster that runs on the raft library. On the left, the nodes form a ring,
+// and messages travel on the links between them. On the right, each node has a row with its log.
+// The line below each log depends on state.topic: it shows the leader's Progress for that node, the
+// votes, or the voters. The other topics have their own views in the folder progress.
 //
-// A mark is a list of words, each of which is a node ("S3"), an index ("4"), a detail ("next"), or
-// the messages that have "arrived" or are "waiting". Together with an index or a detail, the nodes
-// select the rows to highlight. The word "timeline" asks for that view, whatever the topic.
-// A page can hide the fields of a Progress, which have the class "internals".
+// A lesson says what to highlight with a mark. A mark is a list of words, each of which is a node
+// ("S3"), an index ("4"), a detail below the logs ("next"), or the messages that have "arrived" or
+// are "waiting" in the network. If a mark has both nodes and an index or a detail, only the rows of
+// those nodes are highlighted. The word "timeline" selects the view in progress/timeline.js,
+// whatever the topic. A phone shows either the ring or the logs, whichever the mark is about.
+//
+// A lesson can hide the fields of a Progress, which have the CSS class "internals".
 
 import { html } from "../vendor/preact-htm.js";
 import { Disc, Tile, around, classes, descending, hue, range, widthOf } from "../draw.js";
@@ -175,9 +178,9 @@ function loadOf(line, type, marked, say) {
 }
 
 // messagesOf chooses the messages to draw. Each direction of a link shows its oldest waiting
-// message. It also shows a second message if that message is marked, or if the scene is about
-// Progress. A message that has arrived or was lost stays if it is marked, if it is a rejection, or
-// if the link is idle.
+// message. It also shows a second message if that one is highlighted, or if the topic is
+// "progress". A message that has just arrived or been lost is drawn only if it is highlighted, if
+// it is a rejection, or if its link shows no other message.
 function messagesOf({ state, previous, marks, say }) {
   const { rows, waiting = [], arrived = [], lost = [] } = state;
   const messages = [];
@@ -279,7 +282,7 @@ function NodeLogs({ state, view, marks, say }) {
 
 const labelWidth = text => widthOf(text, 6.8) + 10;
 
-// Label draws a text in a box, which is invisible by default.
+// Label draws a text in a box. The box is invisible unless a CSS class is given for its outline.
 function Label({ x = 0, text, outline }) {
   const box = { x, y: -10, width: labelWidth(text), height: 20, rx: 5 };
   return html`<${Tile} outline=${outline || "reach"} text=${text} ...${box} />`;
@@ -290,8 +293,8 @@ function Caption({ text }) {
   return html`<text x="-14" y="4.5" class="end axis">${text}</text>`;
 }
 
-// Progress draws Match and Next below the indexes that they refer to, and a window around the
-// places of the entries that are in flight.
+// Progress draws Match and Next below the indexes that they refer to. It also outlines the part of
+// the log that the leader has sent and the node has not yet acknowledged.
 function Progress({ row, state, grid, isMarked, say }) {
   if (!row.progress) return null;
   const { match, next, paused, inflights } = row.progress;
@@ -351,8 +354,9 @@ function Inflights({ row, grid, marked, say }) {
   `;
 }
 
-// Votes draws the votes that have been cast for a node, or else says whom the node follows. Votes
-// are forgotten in a later term, so they can only be counted in the newest one.
+// Votes draws the votes for a candidate or a leader, or else says whom the node follows. A voter
+// forgets its vote when it enters a later term, so votes are drawn only for a node that has the
+// highest term in the cluster.
 function Votes(props) {
   const { row, state, isMarked, say } = props;
   const isNewest = state.rows.every(other => other.term <= row.term);
@@ -383,9 +387,9 @@ const setsOf = row =>
 const countIn = (names, backers) => names.filter(name => backers?.includes(name)).length;
 const isMajority = (names, backers) => 2 * countIn(names, backers) > names.length;
 
-// Voters draws the voters in a node's configuration. If the node is a candidate, or one of two
-// rival leaders, the voters that have voted for it are filled in. For any other leader, the voters
-// that have acknowledged its last entry are filled in.
+// Voters draws a circle for each voter in a node's configuration. If the node is a candidate, or
+// one of two rival leaders (row.broken), the circles of those that have voted for it are filled.
+// For any other leader, the circles of those that have acknowledged its last entry are filled.
 function Voters(props) {
   const { row, state, isMarked, say } = props;
   const marked = isMarked("voters");
@@ -403,9 +407,9 @@ function Voters(props) {
   return html`<${Seats} ...${{ caption, backers, marked }} ...${props} />`;
 }
 
-// Seats draws a capsule for each set of voters, with a seat for each voter. The backers are the
-// nodes that have voted or acknowledged. Their seats are filled, and a label says whether they are
-// more than half.
+// Seats draws a rounded outline for each set of voters, with a circle (a seat) for each voter. The
+// backers are the nodes that have voted for this node or acknowledged its last entry. Their seats
+// are filled, and a label says whether they are a majority of the set.
 function Seats({ row, caption, backers, marked, grid, say }) {
   const pitch = 26;
   const sets = setsOf(row);

@@ -1,9 +1,10 @@
 // This drawing shows the database file filling up to its quota. Requests approach the file in three
-// lanes, and an alarm lowers a barrier across some of them. A chart below shows the file's size
-// after each request.
+// lanes, one for each group of commands, and an alarm lowers a barrier across some of the lanes. A
+// chart below shows the file's size after each request.
 //
-// The marks are "file", "history", the name of an alarm, and those of requests.js. A lesson can
-// hide the "commands" of the lanes, the "size-chart", and the barriers "nospace" and "corrupt".
+// A lesson can highlight the "file", the chart ("history"), an alarm by its name, and the parts
+// that requests.js draws. It can hide the "commands" of the lanes, the "size-chart", and the
+// barriers "nospace" and "corrupt".
 
 import { html } from "../vendor/preact-htm.js";
 import { centerOf, classes, range } from "../draw.js";
@@ -77,8 +78,9 @@ function Lane({ y, commands, view }) {
   `;
 }
 
-// Barrier draws a bar that drops across the lanes of the requests that an alarm blocks. If a
-// planted bug makes the alarm refuse another request too, the bar extends to that request's lane.
+// Barrier draws a bar that drops across the lanes that an alarm blocks. The demo can run with a
+// deliberate bug that makes the alarm refuse a request in another lane. The bar then extends to
+// that lane.
 function Barrier({ barrier, x, lane, state, view }) {
   const isDown = state[barrier.alarm];
   const lanes = Math.max(barrier.lanes, state.result === barrier.refusal ? lane + 1 : 0);
@@ -103,8 +105,8 @@ function Barrier({ barrier, x, lane, state, view }) {
   `;
 }
 
-// Command draws the current request as a box that travels along its lane. The box comes to rest at
-// stop, which is a barrier if the request is refused, and the database file otherwise.
+// Command draws the current request as a box that travels along its lane to the point "stop". That
+// point is at a barrier if the request is refused, and at the database file otherwise.
 function Command({ state, stop, view }) {
   const box = { ...boxAt(0, stop.y, commandOf(state)), height: 22 };
   box.x = stop.x - box.width / 2 - 2;
@@ -128,7 +130,8 @@ function Command({ state, stop, view }) {
   `;
 }
 
-// File draws the file to scale within its quota. The part that is not in use is hatched.
+// File draws the quota as a rectangle, and the database file as a bar inside it, to scale. The
+// file's free space is hatched.
 function File({ state, view }) {
   const { file, say } = view;
   const minVisibleWidth = 5;
@@ -168,7 +171,8 @@ function Values({ x, y, width, height }) {
   return html`<path class="thin" d=${[...columnLines, ...rowLines].join("")} ...${motion} />`;
 }
 
-// History draws a bar for the file's size after each request, and a line above them for each alarm.
+// History draws a bar chart of the file's size after each request. Above the bars, a bracket for
+// each alarm spans the requests during which that alarm was active.
 function History({ states, past, view }) {
   const columns = Math.max(past.length, states.filter(state => !state.CORRUPT).length);
   const pitch = (view.right - view.left) / columns;

@@ -1,8 +1,10 @@
 // This drawing follows one HTTP request through three members, with time running to the right. Each
-// member's lane shows its own value of x. See the type exchange in
-// ch03-etcdraft/demo/http_picture.go for the state of a frame.
+// member has a horizontal lane that shows its own value of the key x. Each kind of Raft message has
+// a column of arrows between the lanes. The data comes from the type exchange in
+// ch03-etcdraft/demo/http_picture.go.
 //
-// A mark is a member, such as "S2". Without a mark, the response is highlighted.
+// A lesson can highlight a member by naming it in a mark, such as "S2". Without a mark, the
+// response is highlighted.
 
 import { html } from "../vendor/preact-htm.js";
 import { Arrow, Cross, Part, classes, vertical } from "../draw.js";
@@ -22,10 +24,12 @@ import { Box, boxAt } from "../requests.js";
  * @property {Object<string, Object<string, boolean>>} messages The routes of each kind of message.
  */
 
-// The leader is in the middle, so that its messages do not cross a lane.
+// The lanes are in this order. The leader, S1, is in the middle, so that its messages do not cross
+// another lane.
 const members = ["S3", "S1", "S2"];
 
-// Each kind of message that was sent gets a column, in this order.
+// Each kind of message that was sent gets a column, in this order. The kind "commit" is a MsgApp
+// without entries, which announces the commit index.
 const writeKinds = ["MsgProp", "MsgApp", "MsgAppResp", "commit"];
 const readKinds = ["MsgReadIndex", "MsgHeartbeat", "MsgHeartbeatResp", "MsgReadIndexResp"];
 
@@ -62,7 +66,8 @@ function layout(state, width, height) {
   };
 }
 
-// Lane draws a member's value of x, which changes where the member applies the request's entry.
+// Lane draws a member's value of x. If the member applies the request's entry, the lane shows the
+// old value up to that moment, and the new value after it.
 function Lane({ name, state, view, moves, mark, say }) {
   const { wide, left, width, halfLane } = view;
   const id = Number(name.slice(1));

@@ -1,8 +1,10 @@
-// This module draws the reads that reach a member during its restart, for restart.js. A cursor moves
-// along the log, and the band below shows the key's value at each position of the cursor. A read
-// either takes the current value, or waits at a gate until the cursor has passed it.
+// This module draws the reads that reach a member during its restart, for restart.js. A cursor
+// moves along the log and shows the applied index. Below the log, a band shows the value that one
+// key has at each position of the cursor. A read either returns the current value, or waits until
+// an entry has been applied. That wait is drawn as a gate, which opens when the cursor arrives.
 //
-// The marks are "v3", "ready", "waits" and "result". A lesson can hide the "instant-read".
+// A lesson highlights parts of the drawing by naming them in a mark: "v3" (the key's value),
+// "ready", "waits" or "result". It can hide the first read ("instant-read").
 
 import { html } from "../vendor/preact-htm.js";
 import { Arrow, hue } from "../draw.js";
@@ -60,8 +62,8 @@ function layout(props) {
   return { ...stage, log, band, pitch, after, values, reads: [...reads.values()] };
 }
 
-// Entry draws a put as a box, and any other entry as a thin tick. Under the mark "ready", the last
-// entry is a highlighted box too, to show where the member becomes ready.
+// Entry draws a put as a wide box, and any other entry as a thin one. If the mark is "ready", the
+// last entry is wide and highlighted, to show where the member becomes ready.
 function Entry({ entry, state, view }) {
   const glow = entry === state.entries.at(-1) && view.glow("ready");
   const box = { ...view.log, x: view.after(entry.index - 0.5), width: 8, text: "" };
@@ -78,8 +80,8 @@ function Entry({ entry, state, view }) {
   `;
 }
 
-// Value draws one value of the key, below the part of the log in which that value applies. It is
-// colored only if the database has that value in the current frame.
+// Value draws one value of the key, below the part of the log during which the key has that value.
+// It is colored only if it is the value that is now in the database.
 function Value({ value, state, view }) {
   const isCurrent = state.v3.startsWith(value.text);
   const look = isCurrent ? `disk ${hue(value.term)}` : "gone";
@@ -99,8 +101,8 @@ function Cursor({ state, view }) {
   `;
 }
 
-// Read draws an arrow from a caller up to the row of the key's values, and the value that the read
-// returns. A read that has to wait stops at a gate on the way.
+// Read draws an arrow from a caller up to the band of the key's values, and an arrow back with the
+// value that the read returns. A read that has to wait stops at a gate on the way.
 function Read({ read: { request, result, gate }, row, state, view }) {
   const y = (0.68 + 0.22 * row) * view.height;
   const caller = { ...boxAt(58, y, request.replace(" (", "\n(")), width: 114 };

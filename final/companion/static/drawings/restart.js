@@ -1,9 +1,11 @@
-// This drawing shows a member's log between its memory and its database. The bar above the log is
-// the applied index, which a restart resets. The bracket below covers the entries that the database
-// already had at the restart. A curve leads from each applied entry to what it has changed.
+// This drawing shows a member's log, with its memory above and its database below. The bar above
+// the log is the applied index, which a restart resets. The bracket below the log covers the
+// entries that the database already had at the restart. A curve leads from each applied entry to
+// what it has changed.
 //
-// The marks are the names of the properties below, "skipped", and those of requests.js.
-// A lesson can hide the "consistent-index", and the "other-state" that does not concern the v3 key.
+// A lesson can highlight a property of the type Restart below, a "skipped" entry, and the parts
+// that requests.js draws. It can hide the "consistent-index", and everything else that does not
+// concern the key in the v3 store ("other-state").
 
 import { html } from "../vendor/preact-htm.js";
 import { hue } from "../draw.js";
@@ -178,7 +180,8 @@ function Effect({ box, state, view }) {
   `;
 }
 
-// Target draws a part of the member's state. A new value comes out of the entry that has set it.
+// Target draws a part of the member's state that entries can change, such as a key. A new value is
+// animated as moving out of the entry that has set it.
 function Target({ name, source, state, view }) {
   const box = view.targets[name];
   const motion = thing(`${name} ${state[name]}`, {

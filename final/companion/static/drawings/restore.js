@@ -1,7 +1,8 @@
-// This drawing compares the history of a key in the original cluster, in a cluster that was
-// restored from a backup, and in the eyes of a watcher that outlives the restore.
+// This drawing compares three histories of a key, each in its own row: that of the original
+// cluster, that of a cluster restored from a backup, and the one seen by a watcher that outlives
+// the restore. Each put is a circle in the column of its revision.
 //
-// The marks are "backup", "cluster", "watcher", "resumes" and "canceled".
+// A lesson can highlight "backup", "cluster", "watcher", "resumes" and "canceled".
 
 import { html } from "../vendor/preact-htm.js";
 import { Arrow, horizontal, unique } from "../draw.js";
@@ -72,7 +73,7 @@ export function Drawing(props) {
 }
 
 // layout gives a column to each revision. A restore can bump the revision, which makes it jump far
-// ahead. The revisions after that jump get their columns only in the frames that have the bump.
+// ahead. The revisions after that jump get columns only while such a restore is being shown.
 function layout(props) {
   const { state, states, height } = props;
   const stage = layoutStage(props);
@@ -122,7 +123,8 @@ function Axis({ view }) {
   `;
 }
 
-// Row draws a line, with its name and cluster ID to the left of it, or above it on a phone.
+// Row draws the horizontal line of one history. The history's name and cluster ID go to the left of
+// the line, or above it on a phone.
 function Row({ row, name, id, view }) {
   const y = view.rows[row];
   const nameY = view.wide ? y + (id ? -8 : 5) : y - 22;
@@ -141,7 +143,7 @@ function Row({ row, name, id, view }) {
   `;
 }
 
-// bandOf returns a rectangle around the beads of a row, from the start up to x.
+// bandOf returns a rectangle around the puts in a row, from the row's left end up to x.
 function bandOf(row, x, view) {
   const half = view.r * 1.45;
   return {

@@ -1,7 +1,8 @@
 // This drawing shows which log entries create a revision. The log is at the top, and the history of
 // each key is below it. A curve leads from an entry to its revision, if it has one.
 //
-// The marks are "axis", "revision" (the newest), "lease", "key NAME", and those of requests.js.
+// A lesson can highlight the "axis" of revisions, the newest "revision", the "lease", a key ("key
+// NAME"), and the parts that requests.js draws.
 
 import { html } from "../vendor/preact-htm.js";
 import { hue, range, unique } from "../draw.js";
@@ -118,7 +119,8 @@ function Effect({ box, past, view }) {
   />`;
 }
 
-// changesOf returns the revisions at which a key was written or deleted, and their entries.
+// changesOf returns the writes and deletions of a key, each with its revision and the index of the
+// log entry that caused it.
 function changesOf(name, past) {
   const written = past.map(state => state.keys.find(key => key.name === name)?.revision);
   return past
@@ -126,7 +128,7 @@ function changesOf(name, past) {
     .filter((_, i) => written[i] !== written[i - 1]);
 }
 
-// Key draws the life of a key as a capsule, with a bead for each change.
+// Key draws the lifetime of a key as a rounded bar, with a circle for each change.
 function Key({ name, row, past, view }) {
   const y = view.keyY(row);
   const changes = changesOf(name, past);

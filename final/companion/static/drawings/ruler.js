@@ -1,14 +1,17 @@
-// This drawing shows the log of one node along a ruler of indexes, on which applied and committed
-// are marked. The upper row holds the unstable entries and the lower row those in Storage, each
-// with its HardState on the right. At the bottom is the Ready that the node has handed out. While
-// the node is voting, the candidates take the place of the log.
+// This drawing shows the log of one Raft node along a ruler of indexes, with lines at the applied
+// and committed indexes. The upper row holds the unstable entries and the lower row those in
+// Storage, each with its HardState on the right. When the demo is about the node's vote, the
+// candidates take the place of the log. At the bottom is the Ready that the node has handed out.
+// The Ready is drawn in parts, one for each step in handling it, such as saving or sending.
 //
-// A mark is a comma-separated list of any of these: "applied", "committed", "offset", "hardstate",
-// "snapshot", "mustsync", an entry such as "unstable 3" or "storage 3", or a part of the Ready such
-// as "save". Without a mark, the part of the Ready that was done last is highlighted.
+// A lesson says what to highlight with a mark, which is a comma-separated list of any of these:
+// "applied", "committed", "offset", "hardstate", "snapshot", "mustsync", an entry such as "unstable
+// 3" or "storage 3", or a part of the Ready such as "save". Without a mark, the part of the Ready
+// that was done last is highlighted.
 //
-// A page can hide the names that only the walks explain ("internals"), the name "storage", and
-// each field of the Ready by its name in lower case. "hardstate" also covers the two HardStates.
+// A lesson can hide implementation details such as MustSync ("internals"), the label "storage",
+// and each field of the Ready by its name in lower case. Hiding "hardstate" also hides the
+// HardStates of the two rows.
 
 import { html } from "../vendor/preact-htm.js";
 import { Cross, Disc, Part, Tile } from "../draw.js";
@@ -44,8 +47,8 @@ import { Bead } from "../requests.js";
 
 const partHeight = 124;
 
-// turns gives the order in which things move; see motion.js. Entries reach the log before a Ready
-// hands them out.
+// turns gives the order of the animations; see motion.js. New entries move into the log first, and
+// only then into the Ready that hands them out.
 const turns = { log: 0, ready: 1 };
 
 /** @param {import("../pane.js").DrawingProps<Ruler>} props */
@@ -149,7 +152,7 @@ function Log(props) {
   `;
 }
 
-// Axis draws the indexes, and an empty place in Storage for each.
+// Axis draws the indexes, and an empty box for each index in the row of Storage.
 function Axis({ view }) {
   const { indexes, axisY: y } = view;
   const edges = [...indexes.map(view.x), view.right];
@@ -248,7 +251,8 @@ function StorageRow({ state, view, isMarked }) {
   });
 }
 
-// EntryBox draws an entry's term and text, and below them its position in the slice that holds it.
+// EntryBox draws an entry's term and text. A caption below, such as "ents[2]", gives the entry's
+// position in the Go slice that holds it.
 function EntryBox({ row, y, entry, state, view, isMarked }) {
   const { wide, boxWidth: width, boxHeight: height } = view;
   const name = `${row} ${entry.index}`;
@@ -292,7 +296,7 @@ function EntryBox({ row, y, entry, state, view, isMarked }) {
 }
 
 // Highlight draws a halo around a box. If the box is not marked, the halo is invisible but still
-// there, so that the box has the same outer size in every frame.
+// there, so that highlighting a box does not change its outer size.
 function Highlight({ marked, width, height }) {
   const box = { ...grown({ width, height }, 5), rx: 8 };
   return html`<rect class=${marked ? "marked" : "reach"} ...${box} />`;
@@ -539,7 +543,8 @@ function PlainValue({ value: text, width }) {
   `;
 }
 
-// Entries draws a list such as "3/t2 4/t2" as small copies that come out of the log.
+// Entries draws a small box for each entry in a list such as "3/t2 4/t2", where 3/t2 is index 3 in
+// term 2. Each box is animated as a copy that moves out of the log.
 function Entries({ name, value, width, isDone, state }) {
   const positions = value.split(" ");
   const pitch = Math.min(52, (width + 4) / positions.length);
@@ -596,9 +601,10 @@ function Message({ name, value, width, isDone }) {
   `;
 }
 
-// Counter shows whether a restart applies entries twice, for a state machine that counts "+1"
-// entries. One bar covers the entries that the counter already included when the node started, and
-// another covers those that the Ready delivers. An increment that is in both is flagged.
+// Counter shows whether a restart applies entries twice. The state machine is a counter, which each
+// "+1" entry increments. One bar covers the entries that the counter already included when the node
+// started, and another covers those that the Ready delivers. An entry that is in both bars is
+// flagged.
 function Counter({ state, view, isMarked, say }) {
   const { before, counted, first, after } = state.counter;
   const { wide, x, centerX } = view;

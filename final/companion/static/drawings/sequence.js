@@ -1,9 +1,12 @@
 // This drawing is a sequence diagram in which time runs from left to right. Each party has a
-// horizontal lane, and each frame adds a column with one call between two lanes. Below the lanes,
-// rows of boxes show what the parties currently hold. Calls that have not happened yet are faint
-// outlines. Pressing a call goes to its frame.
+// horizontal lane, and each step adds a column with one call between two lanes. A call has up to
+// three parts: a note about something that happens at the caller, a request ("ask"), and a reply.
+// The text of each part is on a card. Calls that have not happened yet are faint outlines, and
+// pressing a call goes to its step. Below the lanes, rows of boxes show what the parties currently
+// hold.
 //
-// A mark is the text of a box. Without a mark, the newest call is highlighted.
+// A lesson can highlight a box by giving its text as the mark. Without a mark, the newest call is
+// highlighted.
 
 import { html } from "../vendor/preact-htm.js";
 import { Cross, Disc, Part, classes, grown, hue, pressable, range, sum, widthOf } from "../draw.js";
@@ -43,7 +46,8 @@ const cardGap = 5;
 const arrowX = 8; // The distance of an arrow from the edge of its column.
 const textWidth = text => widthOf(text, 7.5);
 
-// After the diagram has scrolled, the parts of a call move in this order.
+// turns gives the order of the animations. The diagram scrolls first, in turn 0. Then the parts of
+// the new call move, and finally its effect appears, such as a new box in a row.
 const turns = { note: 1, ask: 1, reply: 2, effect: 3 };
 
 /** @param {import("../pane.js").DrawingProps<CallFrame>} props */
@@ -134,9 +138,9 @@ function layout(calls, now, width, height) {
 }
 
 // layoutLanes returns the y coordinates of the lanes, and a function labelY that gives the y
-// coordinate of a call's labels. The labels go directly above or below the hub, which is the lane
-// with the most calls, so the gaps next to the hub get all the spare height. Gap i lies between
-// lanes i and i+1.
+// coordinate of a call's cards. The hub is the lane with the most calls. All cards go in the gap
+// directly above or below the hub, so those gaps get all the spare height. Gap i lies between lanes
+// i and i+1.
 function layoutLanes(calls, { top, bottom, plainGap }) {
   const laneCount = calls[0].parties.length;
   const callCounts = range(0, laneCount).map(
@@ -168,7 +172,7 @@ function wrap(label, maxWidth) {
   return lines;
 }
 
-// layoutCards returns a card for each label of a call. The cards are stacked around y = 0.
+// layoutCards returns a card for each part of a call. The cards form a stack centered on y = 0.
 function layoutCards(call, maxWidth) {
   const cards = [];
   let top = 0;
@@ -197,10 +201,10 @@ function Lane({ party, lane, state, now, view }) {
   `;
 }
 
-// ThickLanes thickens the lanes in calls[i].thick within that call's column. Each party has a
-// legend that says what its thick lane means. The thick line begins at the call's arrow. If the
-// lane was already thick in the previous column, the two lines overlap slightly instead, so that no
-// seam shows.
+// ThickLanes draws a thick line in column i over each lane that calls[i].thick lists. A thick lane
+// shows a state of its party, such as being busy or being the leader. The line normally begins at
+// the call's arrow. If the lane was already thick in the previous column, the line begins just
+// inside that column, so that no seam shows.
 function ThickLanes({ calls, i, view }) {
   return calls[i].thick?.map(lane => {
     const continues = calls[i - 1]?.thick?.includes(lane);
@@ -212,10 +216,10 @@ function ThickLanes({ calls, i, view }) {
   });
 }
 
-// Call draws the request on the left of its column and the reply on the right, each with a card
-// that holds its label and moves along its arrow. If the request was lost, the reply is the error
-// that the caller got instead, and has no arrow. A message that names an entry, such as 3/t2, has
-// its term's color.
+// Call draws the request on the left of its column and the reply on the right, each as an arrow
+// with a card. If the request was lost, the reply is the error that the caller got instead, and has
+// no arrow. A message that names a log entry, such as 3/t2 (index 3, term 2), has the color of that
+// term.
 function Call({ call, name, i, now, mark, view }) {
   const [callerY, calleeY] = call.ends.map(lane => view.laneYs[lane]);
   const askX = view.x(i) + arrowX;
@@ -286,7 +290,8 @@ function Card({ box, lines, via, look }) {
   `;
 }
 
-// NotePin ties a note to its lane with a dot, or with a cross if it reports a failure.
+// NotePin draws a line from a note's card to the caller's lane. The line ends in a dot, or in a
+// cross if the note reports a failure.
 function NotePin({ x, from, to, lost }) {
   return html`
     <path class="thin" d="M${x} ${from}V${to}" />
@@ -349,7 +354,8 @@ function Row({ row, y, source, view, mark, say }) {
   `;
 }
 
-// RowBox draws a box. One that has a revision is a capsule, with the revision in a bead.
+// RowBox draws one box of a row below the lanes. If the box has a revision, it has round ends, and
+// the revision is in a circle at its left end.
 function RowBox({ box, x, width, size, marked }) {
   const { height } = size;
   const radius = height / 2;

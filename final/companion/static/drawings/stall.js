@@ -1,7 +1,8 @@
-// This drawing shows, over time, what waits for the leader's disk. The leader's heartbeats fall
-// onto a follower's election timer, and each of them resets it. Without them, it keeps rising.
+// This drawing is a time line of a stall, during which the leader, m1, waits for a slow disk. The
+// upper rows show the leader's disk, apply loop and Raft loop. Below them is a follower's election
+// timer, which rises until a heartbeat from the leader resets it.
 //
-// The marks are "waits" and "timer". A lesson can hide the "logged" warning.
+// A lesson can highlight the loop that "waits" and the "timer". It can hide the "logged" warning.
 
 import { html } from "../vendor/preact-htm.js";
 import { Cross, Part, range } from "../draw.js";
@@ -107,8 +108,9 @@ function Wait({ state, view }) {
   `;
 }
 
-// Timer draws the time since the last heartbeat, below the election timeout. If the timer stays far
-// from the timeout, the scale is enlarged, and its axis has a break.
+// Timer plots the time since the follower's last heartbeat, and draws the election timeout as a
+// line above the plot. If the timer stays far below the timeout, the vertical scale is enlarged,
+// and the axis has a break.
 function Timer({ state, view }) {
   const { rows, beats, tickX, say } = view;
   const ticksAtTop = state.leads ? 9 : state.electionTicks;

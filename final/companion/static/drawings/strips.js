@@ -1,6 +1,6 @@
-// This drawing shows how a database file changes in size. There is one row per frame. Each row up
-// to the current one has a strip that shows the pages of the file to scale, with the pages in use
-// filled in. Pressing a row goes to its frame.
+// This drawing shows how a database file changes in size during a demo. Each step of the demo has a
+// row. Each row up to the current one has a strip that shows the pages of the file to scale, with
+// the pages in use filled in. Pressing a row goes to its step.
 
 import { html } from "../vendor/preact-htm.js";
 import { pressable } from "../draw.js";
@@ -27,9 +27,9 @@ export function Drawing({ states, step, width, height, say, go }) {
   `;
 }
 
-// layout gives each frame a row, with a strip that stands for the file. The row's label and note go
-// on either side of the strip, or above it on a phone. Positions within a row are relative to the
-// top of that row.
+// layout gives each step a row, with a strip that stands for the file. The row's label goes to the
+// left of the strip and its note to the right. On a phone, both go above the strip. Positions
+// within a row are relative to the top of that row.
 function layout(states, width, height) {
   const wide = width >= 600;
   const top = wide ? 34 : 24;
@@ -60,8 +60,7 @@ function Legend({ x, look, text }) {
   `;
 }
 
-// Row draws the label of frame i and, once that frame has been reached, the strip of the file's
-// pages.
+// Row draws the label of step i. Once the demo has reached that step, it also draws the strip.
 function Row({ strip, i, step, view, go }) {
   const isReached = i <= step;
   const background = i === step ? "marked" : "reach";
@@ -101,7 +100,8 @@ function Strip({ strip, view }) {
 }
 
 // MovingParts draws a second copy of the file's outline and of its longest range of pages in use.
-// Only the current row has these copies, so they slide from row to row and show the change in size.
+// Only the current row has these copies. When the step changes, they slide to the new row and
+// shrink or grow on the way, which shows the change in size.
 function MovingParts({ strip, view }) {
   const lengthOf = ([from, to]) => to - from;
   const longest = strip.ink.reduce((a, b) => (lengthOf(b) > lengthOf(a) ? b : a));

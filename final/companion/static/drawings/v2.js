@@ -1,9 +1,9 @@
 // This drawing shows the v2 store. At the top are the last request and its response. Below them is
-// the tree, which grows to the right, with each watcher tied to the path it watches. At the bottom
-// is the event history, which is a ring buffer.
+// the tree of directories and files (keys), which grows to the right, with each watcher tied to the
+// path it watches. At the bottom is the event history, a ring buffer with one event in each slot.
 //
-// A mark is a comma-separated list such as "/app, event 2, C". Each item is a path, an event, a
-// watcher, "index" or "response".
+// A lesson says what to highlight with a mark, which is a comma-separated list such as "/app, event
+// 2, C". Each item is a path, an event, a watcher, "index" or "response".
 
 import { html } from "../vendor/preact-htm.js";
 import { Arrow, Cross, Tile } from "../draw.js";
@@ -94,7 +94,8 @@ export function Drawing({ state, past, width, height, mark, say }) {
   `;
 }
 
-// clientsOf returns the clients in the frames, each with the modified index that its request found.
+// clientsOf returns the clients that try a compare-and-swap in the given states. It gives each a
+// field "found", which is the key's modified index just before that client's request.
 function clientsOf(states) {
   return states.flatMap(({ client }, i) => {
     if (!client) return [];
@@ -104,8 +105,8 @@ function clientsOf(states) {
 }
 
 // nodesOf returns the nodes of a store's tree, sorted by path. If one of the given paths is not in
-// the tree, it adds a placeholder that is marked as absent, and does the same for its missing
-// parents.
+// the tree, the result includes a placeholder for it and for each of its missing parents. The
+// placeholders have the field "absent" set.
 function nodesOf(store, paths) {
   const nodes = [...store.nodes];
   for (let path of paths) {
@@ -125,8 +126,9 @@ function layout(store, width, height) {
   return { wide, width, top, treeHeight };
 }
 
-// Spot is a named area that a frame can point at. It is red if spots.broken names it, highlighted
-// if spots.marked includes it, and otherwise invisible.
+// Spot draws a rectangle around the part of the drawing with the given name. The rectangle is red
+// if spots.broken is that name, and highlighted if spots.marked includes it. Otherwise, nothing is
+// drawn.
 function Spot({ name, spots, box }) {
   if (name === spots.broken) {
     return html`
@@ -168,14 +170,16 @@ function Exchange({ state, spots, view, say }) {
   `;
 }
 
-// These functions name the things that move. A write travels from the request to its node, from
-// there into the history, and from the history to the watchers.
+// nodeName and eventName return the names that identify a node and an event in animations (see
+// motion.js). A write is animated as moving from the request to its node, from there into the
+// history, and from the history to the watchers.
 const nodeName = node => `${node.path} ${node.modified}`;
 const eventName = index => `event ${index}`;
 
 // layoutTree returns a map from each path, and from the name of each watcher or client, to its box.
-// There is a column for each depth, and a last one for the watchers and clients. Each of those gets
-// a row, as does each leaf, and a node is centered on the rows that it leads to.
+// There is a column for each depth of the tree, and a last one for the watchers and clients. Each
+// watcher and client gets its own row, as does each leaf that has neither. Every other node is
+// centered on the rows of its children, watchers and clients.
 function layoutTree(nodes, watchers, clients, { wide, width, treeHeight }) {
   const visitors = [...watchers, ...clients];
   const rows = new Map();
@@ -270,8 +274,8 @@ function Listing({ boxes, view, say }) {
   `;
 }
 
-// Client draws a client's compare-and-swap as an arrow, and a tag that says whether the client was
-// told that it has won. The arrow of a refused request stops short of the file.
+// Client draws a client's compare-and-swap as an arrow toward the key, and a tag that says whether
+// the client was told that it succeeded. The arrow of a refused request stops short of the key.
 function Client({ client, boxes, spots, view, say }) {
   const { name, expected, found, won } = client;
   const box = boxes.get(name);
@@ -357,10 +361,11 @@ function Node({ node, box, store, spots, view, say }) {
   `;
 }
 
-// secondsShown is the length of the time axes on which keys expire, here and in v2log.js.
+// secondsShown is the length of the time axes that show when a key expires, here and in v2log.js.
 export const secondsShown = 8;
 
-// Lifetime draws a time axis next to a node, with a bar up to its expiry, and the store's clock.
+// Lifetime draws a time axis next to a node. A bar on the axis ends where the node expires, and a
+// clock face stands at the store's current time.
 function Lifetime({ node, box, store, view, say }) {
   const left = box.x + box.width + 40;
   const second = (view.width - left - 16) / secondsShown;
@@ -409,7 +414,8 @@ function Watcher({ watcher, box, spots, view, say }) {
   `;
 }
 
-// Delivery draws the events that a watcher has received, at the right end of a box.
+// Delivery draws the indexes of the events that a watcher has received, at the right end of the
+// watcher's box.
 function Delivery({ watcher, box, view, say }) {
   const [first, last] = watcher.got;
   const events = first < last ? `${first}–${last}` : String(first);
@@ -456,7 +462,8 @@ function layoutSlots(slots, room, wide) {
   return places;
 }
 
-// History draws as many slots of the ring buffer as fit, with ticks where some are skipped.
+// History draws as many slots of the ring buffer as fit. Short vertical lines stand for the slots
+// that are left out.
 function History({ store, spots, view, say }) {
   const { wide, width } = view;
 
@@ -488,7 +495,8 @@ function History({ store, spots, view, say }) {
   `;
 }
 
-// SlotBox draws one slot, and below it the ring's Front and Back if they point to it.
+// SlotBox draws one slot of the ring buffer. The slot is labeled Front if it holds the oldest
+// event, and Back if it is the next to be written.
 function SlotBox({ slot, x, width, gap, isRoomy, store, spots, wide, say }) {
   const height = wide ? 54 : 52;
   const tickPitch = 6;

@@ -1,7 +1,11 @@
-// This drawing shows log entries at the top, and below them what they do to one or two v2 stores.
-// It has three views: a series of writes, a lock on a time axis, and the order of equal expiries.
+// This drawing shows log entries at the top, and below them what they do to one or two v2 stores. A
+// v2 store is a tree of directories and files. Each change to it produces an event, and a file can
+// be set to expire. The drawing has three views: a series of writes, a lock on a time axis, and the
+// order in which files expire at the same moment.
 //
-// A mark is a path, an event such as "event 2", or "response".
+// The reader steps through a series of pictures, which are called frames. The prop "states" holds
+// the state of each frame. The prop "mark" names what to highlight: a path, an event such as "event
+// 2", or "response".
 
 import { html } from "../vendor/preact-htm.js";
 import { Arrow, Part, classes, pathThrough, range, unique, vertical } from "../draw.js";
@@ -54,8 +58,8 @@ function Entry({ request, view, ...tag }) {
   return html`<${Tag} text=${text} y=${view.logY} ...${tag} />`;
 }
 
-// Writes draws a column for each write: its entry, its event, and the value that it leaves in a
-// file. Each file is a capsule, which lasts for as long as the file is in the tree.
+// Writes draws a column for each write: its log entry, its event, and the value that it leaves in a
+// file. Each file is a rounded bar across the columns during which the file exists.
 function Writes({ states, step, width, height, mark, view, say }) {
   const writes = states.filter(isWrite);
   const stores = writes.slice(0, step + 1).map(write => write.stores[0]);
@@ -138,8 +142,9 @@ function Writes({ states, step, width, height, mark, view, say }) {
   `;
 }
 
-// entriesOf returns the log entries that the members apply in the given frames. In such a frame,
-// the request is the member's name followed by the entry. Other frames, such as reads, are skipped.
+// entriesOf returns the log entries that the members apply in the given frames. When a member
+// applies an entry, the frame's request is the member's name followed by the entry, as in "S1 SYNC
+// 4s". Other frames, such as reads, are skipped.
 function entriesOf(states) {
   return states.flatMap(state => {
     const [member, ...words] = state.request.split(" ");
@@ -149,8 +154,9 @@ function entriesOf(states) {
   });
 }
 
-// Lock draws the log above a time axis, with a lane for each member. An arrow leads from each SYNC
-// entry to the time that it carries.
+// Lock shows how a lock, which is a file with an expiry, ends on each member. It draws the log
+// above a time axis, with a lane for each member. A SYNC entry carries the leader's time, and
+// removes the files that have expired by then. An arrow leads from each such entry to its time.
 function Lock({ state, states, past, height, mark, view, say }) {
   const requests = unique(entriesOf(states).map(entry => entry.request));
   const entries = entriesOf(past);
@@ -208,10 +214,10 @@ function Lock({ state, states, past, height, mark, view, say }) {
   ];
 }
 
-// Lane draws three things on a member's time axis: a bar for its copy of client A's lock
-// (firstLock), which ends at the lock's expiry; the time in the last SYNC entry that it has
-// applied; and its own clock. A tag past the axis shows whether client B was refused or got the
-// lock.
+// Lane draws one member's time axis. In the demo, client A takes a lock (firstLock), and client B
+// then tries to take it too. A bar shows the member's copy of A's lock, and ends at its expiry. The
+// lane also shows the member's own clock, and the leader's time from the last SYNC entry that the
+// member has applied. A tag past the axis shows whether B was refused or got the lock.
 function Lane({ store, log, firstLock, y, mark, view, say }) {
   const { name, clock } = store;
   const [file] = filesOf(store);
@@ -267,8 +273,9 @@ function SyncTime({ name, sync, x, bar, view }) {
   `;
 }
 
-// Expiries draws the events that one entry has caused on two members. A line joins the two events
-// of each file, so the lines would cross if the members disagreed about the order.
+// Expiries draws the order in which one log entry has made files expire on two members. Each member
+// has a row of events. A line joins the events for the same file in the two rows, so the lines
+// would cross if the members disagreed about the order.
 function Expiries({ state, height, view, say }) {
   const source = { x: view.columnX(0, 1), y: view.logBottom };
   const rowY = row => (0.48 + 0.36 * row) * height;

@@ -1,15 +1,20 @@
 // This drawing shows how events get from the store to a client. The revisions run from left to
 // right. From top to bottom, the rows are the store's history, the three groups that a watcher can
-// be in, the events waiting on the stream, and what the client has received. Each watcher is a
-// circle in the row of its group, at the next revision that it needs.
+// be in, the events waiting on the stream, and what the client has received. The groups are
+// "synced" (up to date), "unsynced" (catching up) and "victim" (waiting for room on the stream).
+// Each watcher is a circle in the row of its group, at the next revision that it needs.
+//
+// The reader steps through a series of pictures, which are called frames. The demo first runs on
+// one store, and then starts over on a Raft follower's store, where state.follower is true.
 //
 // The text next to the drawing can ask for a watcher ("W1") or a revision ("8") to be highlighted,
-// which is called the mark. Without a mark, the drawing highlights new events, and watchers that are
-// new or have changed groups.
+// which is called the mark. Without a mark, the drawing highlights new events, and watchers that
+// are new or have changed groups.
 //
-// The CSS classes are shared with the Raft drawings, and are named after their use there. "follower"
-// is an outlined circle, "memory" a dashed box, "committed" a filled box, "commit" a heavy line, and
-// "t0" the neutral color. The labels are defined by watchWords in ch06-storage/demo/watch_picture.go.
+// The CSS classes are shared with the Raft drawings, and are named after their use there. The class
+// "follower" is an outlined circle, "memory" a dashed box, "committed" a filled box, "commit" a
+// heavy line, and "t0" the neutral color. The labels are defined by watchWords in
+// ch06-storage/demo/watch_picture.go.
 
 import { html } from "../vendor/preact-htm.js";
 import { Cross, Disc, Handle, NumberLine, Part, classes, range } from "../draw.js";
@@ -183,9 +188,8 @@ function GroupRow({ group, view, say }) {
   `;
 }
 
-// RevisionHandle draws a handle that the reader can drag to the first frame of any revision. The
-// demo uses two stores, which the field "follower" tells apart. Only the current store's frames
-// count.
+// RevisionHandle draws a handle that the reader can drag to any revision of the current store.
+// Dragging it shows the first frame in which the store has that revision.
 function RevisionHandle({ state, states, step, view, say, go }) {
   const stops = states.flatMap((other, i) => {
     const isNewRev = other.rev !== states[i - 1]?.rev;
@@ -251,8 +255,9 @@ function MoveArrow({ from, to, r }) {
   `;
 }
 
-// StreamRow draws the events that wait for the client, and why a victim's event was refused. All
-// watchers share this row, so it assumes that no two of them have the same revision waiting.
+// StreamRow draws the events that wait on the stream for the client. For a watcher in the group
+// "victim", it also says why the stream has refused its next event. All watchers share this row, so
+// StreamRow assumes that no two of them have the same revision waiting.
 function StreamRow({ state, watchers, earlier, isMarked, view, say }) {
   const y = view.y.stream;
   const freeKiB = Math.floor(Math.max(0, state.limit - state.bytes) / 1024);
@@ -300,7 +305,8 @@ function Gauge({ y, width, fraction }) {
   `;
 }
 
-// ClientRow draws what the client has received from one watcher, and what it has missed.
+// ClientRow draws the events that the client has received from one watcher, and the lost events,
+// which the watcher has skipped without reporting an error.
 function ClientRow({ watcher, i, state, earlier, isMarked, view, say }) {
   const { name, received = [], lost = [] } = watcher;
   const y = view.clientY(i);
@@ -337,9 +343,10 @@ function labelOf(event, watcher, wide, say) {
   return wide ? `${event.key}@${event.rev}` : event.key + event.rev;
 }
 
-// EventBox draws a put in the column of its revision, or a compaction error across the columns of
-// all the revisions that it replaces. Those begin at firstRev, where every watcher in the demo starts.
-// The look is the CSS class of the box, and marked adds a halo. A fault is either "lost" or "twice".
+// EventBox draws a put in the column of its revision. An event without a key is a compaction error,
+// which spans the columns of all the compacted revisions from firstRev, where every watcher in the
+// demo starts. The prop "look" is the CSS class of the box, and "marked" adds a halo. The prop
+// "fault" is "lost" if the event was skipped, and "twice" if it was sent again.
 function EventBox({ event, y, watcher, look, marked, fault, note, motion, view, say }) {
   const { wide, eventHeight: height } = view;
   const x = view.x(event.key ? event.rev : firstRev) + 1.5;

@@ -1,12 +1,15 @@
-// This drawing follows one request through a member. Each goroutine has a row, and the hops of the
-// request are boxes in order from left to right. An arrow shows the request passing to another
+// This drawing follows one request through a member. Each thing that happens to the request is a
+// hop, and hop.step is its name, such as "proposed" or "applied". The hops are boxes in order from
+// left to right, and each goroutine has a row. An arrow shows the request passing to another
 // goroutine, and a bar shows a caller waiting. The caption links to the current hop's code.
 //
-// A mark is a list of steps, such as "proposed applied". It can also name the "list", the "queue"
-// and the "database". Without a mark, the current hop is highlighted.
+// The prop "mark" names the hops to highlight, as in "proposed applied". It can also name the
+// "database", the apply loop's "queue", and the wait "list", which maps the ID of each request to
+// the channel on which its caller waits. Without a mark, the current hop is highlighted.
 //
-// A lesson can hide a row with its hops ("row-apply" and so on), the hops that are still
-// "upcoming", the "apply-queue" and the "last-hop". The labels about IDs belong to "row-list".
+// A lesson can hide parts of the drawing by their CSS classes: a row with its hops ("row-apply" and
+// so on), the hops that have not happened yet ("upcoming"), the queue ("apply-queue") and the
+// caption ("last-hop"). The labels about IDs belong to "row-list".
 
 import { html } from "../vendor/preact-htm.js";
 import { Arrow, Cross, Handle, Part, Tile } from "../draw.js";
@@ -59,12 +62,13 @@ const goroutines = {
   database: "backend",
 };
 
-// entryLooks maps each step that makes the request's log entry more durable to a CSS class, so that
-// the step's box looks like an entry in a log.
+// entryLooks gives the CSS class for the hops at which the request's log entry reaches memory,
+// reaches the disk, and is committed. Their boxes are drawn to look like entries in a log.
 const entryLooks = { appended: "memory", saved: "disk", committed: "committed" };
 
-// waitLabels lists the steps after which a caller waits. The wait is drawn as a bar, which is labeled
-// with the translation of "word" if it is longer than minLength pixels.
+// waitLabels gives the label of the bar that shows a caller waiting, by the name of the hop at
+// which the wait begins. The field "word" is the key of the label's translated text. Only a bar
+// that is longer than minLength pixels gets its label.
 const waitLabels = {
   proposed: { word: "waits", minLength: 250 },
   waiting: { word: "round", minLength: 124 },
@@ -153,8 +157,8 @@ function layout({ state, states, width, height, isMarked, say }) {
 }
 
 // layoutColumns returns a column for each hop, with its label, the width of its box, and its pitch,
-// which is the width of the whole column. If the labels do not all fit, the marked hops get theirs
-// first, then the most recent ones, and then those that have not happened yet.
+// which is the width of the whole column. If the labels do not all fit, the highlighted hops are
+// labeled first, then the past hops from the newest to the oldest, and then the upcoming ones.
 function layoutColumns({ hops, at }, room, isMarked, say) {
   const minPitch = 9;
   const columns = hops.map(() => ({ pitch: minPitch }));
@@ -180,8 +184,9 @@ function layoutColumns({ hops, at }, room, isMarked, say) {
   }));
 }
 
-// Row names a goroutine. Its row is hatched if the request has finished without reaching it. If the
-// request was acknowledged anyway, the label is red.
+// Row draws the name of a goroutine's row. If the request has finished without reaching that
+// goroutine, the row is hatched and has a note that says so. The note is red if the request was
+// acknowledged anyway.
 function Row({ row, state: { hops, at }, view, say }) {
   const { left, width, boxHeight } = view;
   const y = view.rowY(row);
@@ -281,8 +286,8 @@ function Wait({ i, state: { request, hops, at }, view, say }) {
   `;
 }
 
-// Link connects hop i to the previous one. Within a goroutine it is a plain line. Between goroutines
-// it is an arrow, which leads down for a request and up for a result.
+// Link connects hop i to the previous one. Within a goroutine it is a plain line. Between
+// goroutines it is an arrow, which leads down for a request and up for a result.
 function Link({ i, state: { request, at }, view }) {
   const from = view.place(i - 1);
   const to = view.place(i);
@@ -309,8 +314,8 @@ function Link({ i, state: { request, at }, view }) {
   `;
 }
 
-// HopBox draws hop i, as an empty outline if it has not happened yet. When it happens, it travels
-// along its link.
+// HopBox draws the box of hop i, which is an empty outline until the hop happens. At that moment,
+// the box slides into place from the previous hop.
 function HopBox({ i, marked, state: { request, hops, at }, view, say }) {
   const hop = hops[i];
   const { x, y, width, label } = view.place(i);

@@ -1,6 +1,8 @@
-// These two views show a burst of many messages. Burst compares the HTTP requests that the pipeline
-// and a stream need, and the details of its frames hold the number of requests. Race shows a
-// heartbeat passing a long queue. The marks are the names of channels. With the mark "shared", Race
+// These two views of channels.js show a burst of many messages. Burst compares the HTTP requests
+// that the pipeline and a stream need. Each frame (a step of the animation) sends one burst, and
+// state.details holds the number of requests. Race shows a heartbeat passing a long queue.
+//
+// The lesson's text can highlight ("mark") a channel by its name. With the mark "shared", Race
 // shows instead where the heartbeat would be if there were only one stream.
 
 import { html } from "../../vendor/preact-htm.js";

@@ -1,6 +1,7 @@
-// This view shows the writes to a stream to scale, and below them the bytes of the latest write.
-// The details are {stream, hex, fields}. The marks are the names of fields, and "calls 2" for the
-// decoded message.
+// This view of channels.js shows the writes to a stream to scale. Below them are the bytes of the
+// latest write, grouped into the fields of its encoding. state.details is {stream, hex, fields}.
+//
+// The lesson's text can highlight a field by its name, or the decoded message by "calls 2".
 
 import { html } from "../../vendor/preact-htm.js";
 import { Arrow, hue, pathThrough, point, sum, vertical } from "../../draw.js";
@@ -78,7 +79,8 @@ function layout({ state, width, height, wide }) {
   };
 }
 
-// Stream draws the writes so far, with the oldest closest to the reader. A phone has no room for it.
+// Stream draws the stream as a pipe that holds the writes so far, with the oldest closest to the
+// reading end. It draws nothing on a narrow screen.
 function Stream({ state, history, view, width, height, wide }) {
   if (!wide) return null;
 

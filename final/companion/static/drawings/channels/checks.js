@@ -1,7 +1,10 @@
-// This view shows a handler's checks as a row of gates, which a request passes until one refuses
-// it. Below the gates are the handler's disk or streams, or else the scene's other requests. The
-// details are an inspection; see ch04-rafthttp/demo/handlers_picture.go. The marks are the names of
-// steps.
+// This view of channels.js shows an HTTP handler's checks as a row of gates, which a request passes
+// until one refuses it. Each frame of the animation shows one request. Below the gates are the
+// handler's disk or streams, or else the requests of all the frames.
+//
+// state.details lists the handler's steps (its checks, and then its work), and says which step the
+// request has reached; see the type inspection in ch04-rafthttp/demo/handlers_picture.go. The
+// lesson's text can highlight ("mark") a step by its name.
 
 import { html } from "../../vendor/preact-htm.js";
 import { Arrow, Cross, Tile } from "../../draw.js";
@@ -50,8 +53,9 @@ function layout({ state, width, height, wide }) {
   };
 }
 
-// Gate draws a check with the value that it examines. The gate is open if the request has passed.
-// If a planted bug removes a check, the animation has a frame with that check's name.
+// Gate draws a check with the value that it examines. The gate is open if the request has passed. A
+// lesson may remove a check on purpose to show what goes wrong. In that case state.broken is set,
+// and the current frame has the same name as the removed check.
 function Gate({ state, frames, step, name, i, view, wide, isMarked, say }) {
   const { reached, values } = state.details;
   const { gateTop, gateBottom, pitch } = view;
@@ -170,8 +174,8 @@ function Exchange({ state, history, view, step, width, wide, say }) {
   `;
 }
 
-// Requests draws a line for each request of the scene, which ends at the last step that the request
-// reaches. Pressing a line goes to that request's frame.
+// Requests draws a line for the request of each frame. The line ends at the last of the handler's
+// steps that the request reaches. Pressing a line goes to that request's frame.
 function Requests({ state, frames, view, width, height, wide, go }) {
   const all = frames.filter(frame => frame.state.view === "checks");
   const pitch = (height - view.belowTop) / all.length;

@@ -1,6 +1,10 @@
-// This view shows the life of a stream over time: the reader's requests, the writer's link
-// heartbeats, and below them how long the reader has been waiting for data. The details are the
-// signals in ch04-rafthttp/demo/streams_picture.go. The marks are "request" and "silence".
+// This view of channels.js shows the life of a stream over time. The stream's reader opens it with
+// a GET request, and its writer sends "link heartbeats" to show that the connection is alive. Below
+// these, a chart shows how long the reader has been waiting for data.
+//
+// state.details lists the time of each response and each write; see the type signal in
+// ch04-rafthttp/demo/streams_picture.go. The lesson's text can highlight ("mark") the parts named
+// "request" and "silence".
 
 import { html } from "../../vendor/preact-htm.js";
 import { Arrow, Cross, pathThrough, point, vertical } from "../../draw.js";
@@ -70,8 +74,8 @@ export function Dialing(props) {
   `;
 }
 
-// layout shows only the first 4 seconds, until the scene has lasted longer than the stream's
-// timeout. From then on it shows 21 seconds, and makes room for the chart of the reader's waiting
+// layout makes the time axis 4 seconds long at first. Once more time than the stream's timeout has
+// passed, the axis is 21 seconds long, and there is room for the chart of the reader's waiting
 // time.
 function layout({ state, width, height }) {
   const hasChart = state.seconds > timeoutSeconds;
@@ -92,7 +96,8 @@ function layout({ state, width, height }) {
   };
 }
 
-// Request draws a GET and its status. It omits the labels that would collide with earlier ones.
+// Request draws a GET request and the status code of its response. It omits the labels that would
+// collide with those of earlier requests.
 function Request({ request, i, requests, opened, view, isMarked }) {
   const { seconds, status } = request;
   const x = view.x(seconds);

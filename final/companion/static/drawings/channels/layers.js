@@ -1,6 +1,9 @@
-// This view shows the transport as a layer below raft. A message goes down into the sender's
-// transport, across the network, and up to the receiver's raft. Reports go up in the same way.
-// The marks are the names of channels, "dropped", "member N" and "calls N".
+// This view of channels.js shows each member as two layers, with raft above the transport. A
+// message goes down into the sender's transport, across the network, and up to the receiver's raft.
+// A transport's reports, for example that a peer is unreachable, also go up to its raft.
+//
+// The lesson's text can highlight ("mark") a channel by its name, a dropped message by "dropped",
+// what member N knows about its peer by "member N", and what N's transport passes up by "calls N".
 
 import { html } from "../../vendor/preact-htm.js";
 import { Arrow, Cross } from "../../draw.js";

@@ -1,4 +1,5 @@
-// This module holds the parts that the views of the transport share.
+// This module holds the parts that the views of the transport share. Each view draws a series of
+// still pictures, called frames, and motion.js animates the change from one frame to the next.
 
 import { html } from "../../vendor/preact-htm.js";
 import { Tile, around, hue, range, widthOf } from "../../draw.js";
@@ -26,7 +27,8 @@ export function Pipe({ left, right, y, height = 12, closed, marked }) {
 }
 
 // Chip draws a text in a box. Its route is a list of points, and the box is centered on the last
-// one. A chip that has a name travels along the route when it first appears.
+// one. If the chip has a name, by which motion.js can identify it, it travels along the route when
+// it first appears. Chips with a higher turn move later.
 export function Chip({ name, route, text, look = "value", marked, turn }) {
   const { x, y } = route.at(-1);
   const width = widthOf(text, 7.4) + 14;
@@ -36,8 +38,9 @@ export function Chip({ name, route, text, look = "value", marked, turn }) {
   return html`<${Tile} rx="4" ...${style} ...${box} ...${{ text, motion }} />`;
 }
 
-// Message draws a message as a chip. If message describes a batch of similar messages, the chip
-// shows the first. The chip is red if the message is lost, or if a planted bug makes it harmful.
+// Message draws a message as a chip. If the argument describes a batch of similar messages, the
+// chip shows the first of them. The chip is red if the message is lost, or if it does harm because
+// a bug has been planted in the transport on purpose.
 export function Message({ message, wide, harmful, ...chip }) {
   const { id, type, entry, term, fate } = message;
   const kind = wide ? type : type.replace("Msg", "");
@@ -46,8 +49,8 @@ export function Message({ message, wide, harmful, ...chip }) {
   return html`<${Chip} name="message ${id}" ...${{ text, look }} ...${chip} />`;
 }
 
-// Call draws a call that the transport makes after a message has traveled. On a phone, it omits
-// the arguments.
+// Call draws a function call that the transport makes after a message has traveled, such as a
+// report to raft. On a phone, it omits the arguments.
 export function Call({ call, step, wide, ...chip }) {
   const text = wide ? call : call.split("(")[0];
   return html`<${Chip} name="${call} in frame ${step}" text=${text} turn=${3} ...${chip} />`;

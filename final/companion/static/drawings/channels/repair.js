@@ -1,6 +1,6 @@
 // This view shows the logs of three members, and the entries that were lost before they reached a
-// follower. The details are the memberLogs in ch04-rafthttp/demo/raft_picture.go. The marks are
-// indexes.
+// follower. state.details lists the logs, starting with the leader's; see memberLog in
+// ch04-rafthttp/demo/raft_picture.go. A lesson highlights an entry by giving its index as a mark.
 
 import { html } from "../../vendor/preact-htm.js";
 import { Arrow, around, grown, hue, pathThrough, point } from "../../draw.js";

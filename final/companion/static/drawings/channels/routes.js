@@ -1,6 +1,8 @@
 // This view shows how a peer distributes messages among its four channels, and how their queues
-// fill. If the frame has details, they list the channels that are cut, and the reader can cut and
-// restore channels. The marks are the names of channels, and "dropped".
+// fill. It draws one frame, or still picture, of a recorded demo. If state.details is set, it lists
+// the channels that are cut, and the reader can cut and restore channels.
+//
+// A mark names what to highlight: a channel, or "dropped" for a message that was dropped.
 
 import { html } from "../../vendor/preact-htm.js";
 import { Arrow, Cross } from "../../draw.js";
@@ -109,8 +111,8 @@ function Traffic(props) {
     const route = [...start, point(endX[message.fate], y + 23 * i)];
     const harmful = isHarmful(message);
 
-    // If the reader can cut channels, each frame is a separate run. The name then includes the
-    // step, so that motion.js does not match the message with one in the previous frame.
+    // If the reader can cut channels, each frame comes from a separate experiment. The name then
+    // includes the frame's number, so that motion.js treats the message as a new one.
     const name = `message ${message.id} ${state.details ? step : ""}`;
     return html`<g data-fate=${message.fate}>
       <${Message} turn=${1} ...${{ name, message, route, harmful, wide }} />
@@ -159,7 +161,8 @@ function Queue({ channel, length, term, y, view, wide, say }) {
   `;
 }
 
-// Dropped draws a message that finds the first channel's queue full.
+// Dropped draws a message that is dropped because the queue of the msgapp stream, in the top row,
+// is full.
 function Dropped({ message, view, wide, isMarked, say }) {
   const x = view.queue.left - 8;
   const fall = vertical(x, view.rowY(0), view.droppedY - 12);

@@ -1,5 +1,6 @@
 // This view shows the leader's heartbeats over time, while those for one follower are held back.
-// The details hold a sample per tick for each member; see ch04-rafthttp/demo/raft_picture.go.
+// state.details holds a list of samples, one per tick, for each member: the leader, the stalled
+// follower and the healthy one, in that order. See ch04-rafthttp/demo/raft_picture.go.
 
 import { html } from "../../vendor/preact-htm.js";
 import { Arrow, Disc, classes, hue, pathThrough, point, range, vertical } from "../../draw.js";
@@ -103,7 +104,8 @@ function layout({ width, height, wide }) {
   };
 }
 
-// Lane draws the roles that a member has had, and the member itself at the current time.
+// Lane draws the timeline of member i: the roles that it has had, the moment when it first started
+// an election, and the member itself at the current time.
 function Lane({ samples, i, view, say }) {
   const y = view.laneY[i];
   const x = view.x(samples.length - 1);

@@ -1,5 +1,8 @@
-// This view shows a database streaming into a file at the receiver, and the calls that follow.
-// The details are the announced size. The marks are "snapshot", "stream message" and "calls N".
+// This view shows a snapshot's database streaming into a file at the receiver, and the calls to
+// raft that follow. state.details is the size that the sender has announced, in bytes.
+//
+// A mark names what to highlight: the connection "snapshot" or "stream message", or "calls N" for
+// the call on member N.
 
 import { html } from "../../vendor/preact-htm.js";
 import { Arrow, horizontal, hue, point, range, vertical } from "../../draw.js";
@@ -104,7 +107,9 @@ function layout({ width, height, wide }) {
   };
 }
 
-// Files draws the part of the database that is still to be sent, and the part that has arrived.
+// Files draws the part of the database that is still to be sent, and the part that has arrived. If
+// the transfer has ended short of the announced size, a label says how many bytes are missing. The
+// receiver's file is red if a bug let such a transfer succeed (state.broken).
 function Files({ state, snapshot, view, say }) {
   const { senderX, receiverX, wire, postY, top, bottom } = view;
   const size = state.details;
@@ -154,7 +159,8 @@ function Files({ state, snapshot, view, say }) {
   `;
 }
 
-// Calls draws what one transport tells its raft about the snapshot.
+// Calls draws the call by which a transport tells raft about the snapshot: Process on the receiver,
+// or ReportSnapshot on the sender. The argument own is the state of that member.
 function Calls({ state, own, x, turn, view, step, wide, isMarked }) {
   const look = state.broken ? "disk failing" : "value";
   const marked = isMarked("calls " + own.id);

@@ -1,6 +1,9 @@
 // This view shows the inside of a pipeline: its queue, its workers, and the URL that they post to.
-// The details are {workers, capacity, hosts}. The marks are "pipeline" for the workers, "wire" for
-// the URL, "dropped" and "calls 1".
+// state.details is {workers, capacity, hosts}. The prop "waiting" describes all the messages that
+// are in a worker or in the queue.
+//
+// A mark names what to highlight: "pipeline" for the busy workers, "wire" for the HTTP response,
+// "dropped" for a dropped message, or "calls 1" for the sender's report to raft.
 
 import { html } from "../../vendor/preact-htm.js";
 import { Arrow, around, hue, pathThrough, point, range } from "../../draw.js";
@@ -81,7 +84,8 @@ function layout({ state, width, height, wide }) {
   };
 }
 
-// Queue draws one square for each place in the queue.
+// Queue draws one square for each place in the queue. Each worker holds one of the waiting
+// messages, so only the remaining messages fill squares.
 function Queue({ state, waiting, view, wide, say }) {
   const { workers, capacity } = state.details;
   const { x, y, size } = view.queue;
@@ -140,7 +144,9 @@ function Worker({ i, waiting, view, wide, isMarked, say }) {
   `;
 }
 
-// Host draws the member at one URL, with the messages that have reached it, in order of arrival.
+// Host draws the member at one URL, with the messages that have been posted to it, in order. They
+// are shown as refused if the last one was lost. isPicked is true for the URL of the latest
+// request.
 function Host({ state, history, host, box, isPicked, waiting, view, wide, isMarked }) {
   const x = box.x + box.width / 2;
   const door = point(box.x, box.y + box.height / 2);

@@ -1,6 +1,9 @@
-// This view follows one input through a node, from top to bottom: past the check of its term, into
-// the rules of a state, and out as changed fields and new messages. Its own marks are "timer",
-// "term", "lead", "log" and "result".
+// This view of the drawing in progress.js shows how a Raft node handles one message, its input.
+// From top to bottom, the message's term is compared with the node's, the rules of the node's role
+// are applied, and the node changes its fields and sends new messages.
+//
+// A lesson highlights parts of the view by naming them in a mark. This view adds the marks "timer",
+// "term", "lead", "log" and "result" to those of progress.js.
 
 import { html } from "../../vendor/preact-htm.js";
 import { Arrow, Disc, around, horizontal, hue, point, range } from "../../draw.js";
@@ -90,7 +93,8 @@ function Timer({ state, step, view, marks }) {
   `;
 }
 
-// Input draws the message, and its path to the state whose rules handle it.
+// Input draws the incoming message, and its path through the comparison of the terms to the role
+// whose rules handle it.
 function Input({ state, step, view, input, node, before, termCase }) {
   const { x, y, caseHeight, stateHeight } = view;
   const role = termCases[termCase] === "higher" ? node.role : before.role;
@@ -167,7 +171,7 @@ function State({ role, i, view, node, before, say }) {
   `;
 }
 
-// Token draws a node as a circle inside the box of its current role.
+// Token draws one of the cluster's nodes as a circle inside the box of its current role.
 function Token({ row, i, view, marks }) {
   const x = view.x(roles.indexOf(row.role)) + (i - 1) * view.boxWidth * 0.3;
   const y = view.y.rules + 10;
@@ -191,7 +195,8 @@ function fieldsOf({ term, vote, lead, log, snapshot }) {
   };
 }
 
-// Result draws the node's fields, with the changed ones in color, and the messages that it has sent.
+// Result draws the fields of the node that got the input, and the messages that this node has sent.
+// The fields that have changed are in color.
 function Result({ state, previous, step, view, width, node, before, marks, say }) {
   const { left, y, wide } = view;
   const old = fieldsOf(before);

@@ -1,6 +1,7 @@
-// This module holds what the views of the drawing "progress" share.
+// This module holds what the views of progress.js share. They draw a Raft cluster from a series of
+// states. In each state, "rows" lists the nodes, and "waiting" lists the messages in the network.
 
-// These are names from the code, so they are not translated.
+// The names of the roles come from the raft library's code, so they are the same in every language.
 export const roleNames = {
   leader: "Leader",
   follower: "Follower",
@@ -9,8 +10,8 @@ export const roleNames = {
   learner: "Learner",
 };
 
-// headerOf parses a message such as "S1 → S2 MsgApp Term:2". The sender and the receiver become
-// positions in rows.
+// headerOf parses a message such as "S1 → S2 MsgApp Term:2". It returns the sender and the receiver
+// as indexes into the array rows.
 export function headerOf(line, rows) {
   const [sender, , receiver, type] = line.split(" ");
   const [from, to] = [sender, receiver].map(name => rows.findIndex(row => row.name === name));

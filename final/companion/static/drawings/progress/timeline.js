@@ -1,6 +1,10 @@
-// This view shows the latest frames from left to right. Each node has a lane in the color of its
-// term, messages cross between the lanes, and each read is a bar that lasts as long as it waits.
-// Its own marks are "reads", "lease" and "heard".
+// This view of the drawing in progress.js shows the latest steps of a Raft cluster from left to
+// right. The array "past" holds the cluster's state at each step so far. Each node has a horizontal
+// lane in the color of its term, messages cross between the lanes, and each read is a bar that
+// lasts as long as the read waits.
+//
+// A lesson highlights parts of the view by naming them in a mark. This view adds the marks "reads",
+// "lease" and "heard" to those of progress.js.
 
 import { html } from "../../vendor/preact-htm.js";
 import { Arrow, Cross } from "../../draw.js";
@@ -32,10 +36,10 @@ export function Timeline(props) {
   `;
 }
 
-// flightsOf returns the messages to draw, each with the steps at which it was sent and at which it
-// ended. In a scene about reads, a message that has nothing to do with a read is included only if
-// it has just been sent or has just ended. If a step sends several messages of one type along the
-// same link, only the last is kept.
+// flightsOf returns the messages to draw, each with the step at which it was sent and the step at
+// which it ended (arrived or was lost). If the topic is "reads", a message that has nothing to do
+// with a read is included only if it has just been sent or has just ended. If a step sends several
+// messages of one type from one node to another, only the last is kept.
 function flightsOf(past, topic) {
   const flights = new Map();
   past.forEach((state, sent) => {
@@ -85,7 +89,8 @@ function layout({ state, past, step, width, height }, flights) {
   };
 }
 
-// spansOf returns the visible periods during which valueOf(state) stays the same and is truthy.
+// spansOf returns the runs of consecutive steps during which valueOf(state) stays the same and is
+// truthy. It omits those that have scrolled out of view.
 function spansOf({ past, view }, valueOf) {
   const spans = [];
   past.forEach((state, at) => {
@@ -99,8 +104,9 @@ function spansOf({ past, view }, valueOf) {
     .map(span => ({ ...span, x: view.x(span.from), width: view.x(span.to) - view.x(span.from) }));
 }
 
-// Lane draws a node's roles and terms. A box surrounds the lane while the node has a lease, and two
-// walls enclose it while the node is cut off.
+// Lane draws a node's roles and terms over time. A box surrounds the lane while the node has a
+// lease, during which it ignores candidates. Lines run above and below the lane while the node is
+// cut off from the others.
 function Lane(props) {
   const { row, lane, view, marks } = props;
   const y = view.y(lane);
@@ -144,7 +150,7 @@ function Lane(props) {
   `;
 }
 
-// Ticks draws one short line for each tick, above each step in which time has passed at a node.
+// Ticks draws a short line for each call to a node's Tick method, above the step of that call.
 function Ticks({ past, view }) {
   return past.map(({ ticks, before }, at) => {
     if (!ticks || at < view.first) return null;
@@ -218,8 +224,9 @@ function Flights({ flights, step, view, marks, say }) {
   return [flights.map(drawArrow), labels.map(drawLabel)];
 }
 
-// placeOfLabel returns the center of a message's label, which is in the gap next to its sender's
-// lane. If there is room, the label of a waiting message is ahead of its arrow.
+// placeOfLabel returns the center of a message's label. The label goes between the sender's lane
+// and the next lane toward the receiver. If the message is still in the network and the screen is
+// wide, the label goes to the right of the arrow's tip.
 function placeOfLabel(flight, halfWidth, view) {
   const { from, to, reply, fate } = flight;
   const [start, end] = routeOf(flight, view);
@@ -298,8 +305,9 @@ function LogEnd({ row, lane, view, marks }) {
   `;
 }
 
-// Leadership says what a node knows about its leader. A leader that has just stepped down by itself
-// still shows its last count of the nodes that it had heard from.
+// Leadership says which leader a node knows of and how long its lease lasts. For a leader, it says
+// how many nodes the leader has heard from since its last quorum check. That count is still shown
+// in the step in which the leader steps down.
 function Leadership({ state, row, lane, view, width, marks, say }) {
   const heard = row.heard ?? (state.before?.name === row.name && state.before.heard);
   const facts = [
