@@ -59,9 +59,10 @@ func TestDoctorRefusesAWrongCommandLine(t *testing.T) {
 	}
 }
 
-// Each case gives the heartbeat interval, the election timeout and the 99th percentile of the fsync time,
-// followed by the expected verdicts on the disk and on the timeouts. A disk is slow if that fsync time exceeds
-// 10 ms. etcd requires a positive heartbeat interval, and an election timeout between five heartbeats and 50 s.
+// The doctor warns about a disk if the 99th percentile of its fsync time exceeds 10 ms. It warns about the
+// timeouts if that fsync time reaches the heartbeat interval, and rejects them if it reaches the election
+// timeout. Like etcd, it also requires a positive heartbeat interval, and an election timeout between five
+// heartbeats and 50 s.
 func TestDoctorJudgesDiskLatencyAndTimeouts(t *testing.T) {
 	const ms = time.Millisecond
 	for _, c := range []struct {

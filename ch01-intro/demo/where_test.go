@@ -8,8 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The command where looks up a function, a file or a section of the book. Each case gives its arguments, its
-// exit status and a part of its output. Outside the project's top folder, the command must fail and say why.
+// The "where" command looks up a function, a file or a section of the book, and its output fits on one screen.
+// Outside the project's top folder, it must fail and say why.
 func TestWhere(t *testing.T) {
 	t.Setenv("LC_ALL", "en")
 	for _, c := range []struct {

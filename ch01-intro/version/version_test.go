@@ -7,8 +7,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The cluster version must be the version that this server reports (Compatible) with a patch number of 0, and
-// must be above the lowest that it can join. The project's own version only has to be valid.
+// The cluster version must be the server's reported version (Compatible) with a patch number of 0. It must also
+// be higher than MinCluster, the oldest cluster version that the server can join. The project's own version only
+// has to be valid.
 func TestTheVersionsAreConsistent(t *testing.T) {
 	compatible, cluster, lowest := MustParse(Compatible), MustParse(Cluster), MustParse(MinCluster)
 	require.Equal(t, "3.4", compatible.MajorMinor())
@@ -19,6 +20,7 @@ func TestTheVersionsAreConsistent(t *testing.T) {
 	require.NoError(t, err)
 }
 
+// Parse returns the three numbers of a version, and ignores a suffix such as "-rc.1" or "+git".
 func TestParse(t *testing.T) {
 	for text, want := range map[string]Version{
 		"3.4.45":         {3, 4, 45},

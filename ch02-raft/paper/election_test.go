@@ -245,8 +245,9 @@ func TestACandidateFollowsTheLeaderOfItsTerm(t *testing.T) {
 	require.EqualValues(t, 2, c.servers[1].leader)
 }
 
-// A leader must step down when it learns of a higher term, whether from a request or from a reply. The checks
-// allow for a candidate of term 5, because TimeoutNow also makes the server start an election.
+// A leader must step down when it learns of a higher term, whether from a request or from a reply. After
+// TimeoutNow, the server also starts an election, so the test does not require it to be a follower or to stay in
+// term 4.
 func TestAHigherTermMakesALeaderStepDown(t *testing.T) {
 	for _, body := range []Body{
 		&RequestVote{}, &RequestVoteReply{}, &AppendEntries{}, &AppendEntriesReply{},

@@ -132,7 +132,8 @@ func FuzzStep(f *testing.F) {
 	f.Fuzz(runProgram)
 }
 
-// TestFuzzStepWithSeeds is a short fixed run of the fuzz test.
+// A server must not panic or break an invariant, whatever sequence of inputs it gets. This is a short run of
+// FuzzStep with fixed seeds.
 func TestFuzzStepWithSeeds(t *testing.T) {
 	for seed := range uint64(3000) {
 		func() {

@@ -7,8 +7,8 @@ import (
 )
 
 // While its disk is busy, the leader continues to send entries and to commit those that its followers have
-// saved. Everything that it needs to save in the meantime is combined into one write. The log has 21 entries:
-// the leader's empty entry and 20 commands.
+// saved. Everything that it needs to save in the meantime is combined into one disk write. The log has 21
+// entries: the leader's empty entry and 20 commands.
 func TestASlowDiskBatchesWrites(t *testing.T) {
 	c := newCluster(t, 3)
 	s := c.Elect(1)
@@ -27,7 +27,7 @@ func TestASlowDiskBatchesWrites(t *testing.T) {
 	require.Len(t, c.applied[1], 20)
 }
 
-// A server that cannot write must not keep starting new terms. Otherwise all its queued requests would
+// A server whose disk is stalled must not keep starting new terms. Otherwise all its queued vote requests would
 // be sent once the disk works again, each with a higher term than the last.
 func TestAServerWithABusyDiskDoesNotCampaign(t *testing.T) {
 	c := newCluster(t, 3)

@@ -146,14 +146,14 @@ func TestASingleServerReadsAlone(t *testing.T) {
 	require.Equal(t, []ReadState{{ID: 1, Index: 2}}, c.reads[1])
 }
 
-// While its lease lasts, a leader confirms a read without asking the others, even if it is cut off. The lease is
-// one tick shorter than the election timeout of 10 ticks. It is then scaled by 90/110, in case the leader's
-// clock is 10% slow and a voter's is 10% fast, which leaves 7 ticks. A read after that must wait.
+// While its lease lasts, a leader confirms a read without asking the others, even if it is cut off. After the
+// lease has run out, a read must wait.
 func TestALeaseReadIsServedImmediately(t *testing.T) {
 	c := newCluster(t, 3, withLease)
 	s := c.Elect(1)
 	c.Tick(2)
 	c.Isolate(1)
+	// The election timeout is 10 ticks, and each clock may be up to 10% slow or fast.
 	require.EqualValues(t, 7, s.leaseTicks(), "(10-1) * 90/110: one tick for counting, the rest for drift")
 	c.Read(1, 1)
 	require.Len(t, c.reads[1], 1, "a majority answered just now")

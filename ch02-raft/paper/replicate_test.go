@@ -64,9 +64,9 @@ func TestConflictsSkipBackATermAtATime(t *testing.T) {
 	require.Less(t, c.delivered, 60, "messages to replace 500 entries of one term (fast back-up, end of §5.3)")
 }
 
-// Each row sends one AppendEntries, in the given term, to a follower whose entries have the terms 1, 1, 2, 2,
-// 2. The last three columns are the expected reply, the terms in the follower's log afterward, and its commit
-// index.
+// A follower must handle AppendEntries as Figure 2 of the Raft paper prescribes. Each row sends one request to a
+// follower whose entries have the terms 1, 1, 2, 2, 2. The last three columns are the expected reply, the terms
+// in the follower's log afterward, and its commit index.
 func TestFollowerRepliesToAppendEntries(t *testing.T) {
 	log := []uint64{1, 1, 2, 2, 2}
 	entries := func(first uint64, terms ...uint64) (out []Entry) {
@@ -270,8 +270,8 @@ func TestFigure8(t *testing.T) {
 	require.NotEqual(t, Leader, c.servers[5].role, "(e) S5 cannot win: its log is not up-to-date (§5.4.1)")
 }
 
-// The leader counts itself toward the majority only after its own write has finished (invariant P8 of Server).
-// Entry 1 is the leader's empty entry, "a" is entry 2, and "b" is entry 3.
+// The leader counts itself toward an entry's majority only after the entry is on its own disk (invariant P8 of
+// Server). Entry 1 is the leader's empty entry, "a" is entry 2, and "b" is entry 3.
 func TestTheLeaderCountsItselfWhenItHasSaved(t *testing.T) {
 	c := newCluster(t, 3)
 	s := c.Elect(1)

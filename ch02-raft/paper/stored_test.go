@@ -7,8 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Each row is a disk that no correct server could have written, followed by the error that New must return.
-// Terms and indexes must be below limit, which is 1<<62, or 4611686018427387904.
+// New must refuse stored state that no correct server could have written, and must say what is wrong with it.
+// Every term and index must be less than 1<<62, which is 4611686018427387904.
 func TestImpossibleStoredStateIsRefused(t *testing.T) {
 	entries := func(terms ...uint64) (out []Entry) {
 		for i, term := range terms {

@@ -22,12 +22,12 @@ func describe(d *disk) string {
 	return s
 }
 
-// This save has four records: the snapshot, two entries and the state, in that order. The index into the list
-// is the number of records that survive the crash, and the text is what the disk then holds. An entry is
-// written as index/term.
+// A crash during a save leaves only the first few of its records on disk. This save has four records: the
+// snapshot, two entries and the state, in that order.
 func TestATornWriteLeavesAPrefix(t *testing.T) {
 	// The arguments of entries are the first index, the last index and the term.
 	save := Save{Snapshot: &Snapshot{Index: 2, Term: 1}, Entries: entries(4, 5, 2), State: &HardState{Term: 2}}
+	// The list shows the disk after 0, 1, 2, 3 or 4 records have survived. An entry is shown as index/term.
 	for keep, want := range []string{
 		"term 1 snapshot 0/t0: 1/t1 2/t1 3/t1 4/t1",
 		"term 1 snapshot 2/t1: 3/t1 4/t1",
@@ -45,9 +45,9 @@ func TestATornWriteLeavesAPrefix(t *testing.T) {
 	}
 }
 
-// The disk holds the entries 1 to 4 of term 1, and then saves a snapshot. Later entries stay only if the log has
-// the snapshot's last entry, with the same term. In want, 3/t1 means index 3 of term 1, and the remaining
-// entries follow the colon.
+// Saving a snapshot removes the entries that it covers. Later entries stay only if the log has the snapshot's
+// last entry, with the same term. Here the disk holds the entries 1 to 4 of term 1. In the expected text, 3/t1
+// means index 3 of term 1, and the remaining entries follow the colon.
 func TestASnapshotReplacesWhatItCovers(t *testing.T) {
 	for _, c := range []struct {
 		name string
@@ -104,15 +104,16 @@ func TestASkippedSnapshotMayReappearLater(t *testing.T) {
 	require.Equal(t, "term 0 snapshot 3/t1: 4/t1 5/t1", describe(&d))
 }
 
-// A server has taken the snapshot up to entry 2 twice, because the first one went missing in a crash (d.late
-// lists such snapshots). The method matches reports whether a disk may hold its first argument when want is
-// expected. The disk may hold either snapshot, but no other, and must still hold entry 3.
+// A snapshot that went missing in a crash (d.late) may reappear, even after the server has taken a second one at
+// the same index. The simulator must therefore accept a disk that holds either snapshot. It must refuse a disk
+// that holds any other snapshot, or that has lost entry 3.
 func TestASnapshotIsMadeAgainAfterACrash(t *testing.T) {
 	first := Snapshot{Index: 2, Term: 1, State: []byte("first")}
 	second := Snapshot{Index: 2, Term: 1, State: []byte("second")}
 	after := []Entry{{Index: 3, Term: 1, Data: []byte("x")}}
 	d := disk{late: []Snapshot{first}}
 	want := Stored{Snapshot: second, Entries: after}
+	// The arguments are what was found on the disk and what was expected.
 	require.True(t, d.matches(Stored{Snapshot: second, Entries: after}, want))
 	require.True(t, d.matches(Stored{Snapshot: first, Entries: after}, want))
 	require.False(t, d.matches(Stored{Snapshot: first}, want), "entry 3 is missing")

@@ -31,11 +31,12 @@ func unanswered(o Op, outcome Outcome) Op {
 	return o
 }
 
-// Each case is a history of requests for one key, and ok says whether it is linearizable. For example,
-// put("2", 3, 4, "1") writes "2", is called at time 3, responds at time 4, and finds the value "1". An empty
-// value means that the key did not exist. A get has only the last three arguments, and a cas starts with the
-// value that it expects. A request that is unanswered has no response time and has found nothing.
+// A history is linearizable if its requests can be put in one order that explains every response and agrees with
+// their timing. A request without a response may take effect late or never, unless it was refused.
 func TestLinearizable(t *testing.T) {
+	// put("2", 3, 4, "1") writes "2", is called at time 3, responds at time 4, and finds the value "1". A get
+	// has only the last three arguments, and a cas starts with the value that it expects. Finding "" means that
+	// the key did not exist.
 	for _, c := range []struct {
 		name string
 		ops  []Op

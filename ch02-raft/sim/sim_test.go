@@ -111,8 +111,9 @@ func TestFramesShowARun(t *testing.T) {
 	require.Equal(t, run(t, toy{}, c).Hash, s.Hash())
 }
 
-// A server crashes during a write, so only part of the write may survive, and the reply is never sent. The
-// crash event reports the last index on the disk in Last, and the number of lost records in Value.
+// Server 2 crashes as soon as it has begun a disk write, before it can reply. Only part of that write may
+// survive. The crash event must report the last index on the disk in Last, and the number of lost records in
+// Value.
 func TestACrashDuringAWriteSendsNoReply(t *testing.T) {
 	// Entry 1 is already on disk. The write has two more entries, and keep is how many of them survive.
 	for keep, last := range map[uint64]uint64{0: 1, 1: 2, 2: 3} {
@@ -164,9 +165,9 @@ func TestHandWrittenActions(t *testing.T) {
 	require.Greater(t, s.Stats().Ticks, int64(3*200+500)) // Three servers tick 200 times, and the jump adds 500.
 }
 
-// Each key is the expected text of an action, whose times are in microseconds. The meaning of Arg depends on
-// the kind: it is a bit mask of servers for a partition, a delay for a lag, and a factor for a slow disk. The
-// Arg of a crash is not printed. The last check prints the rates of the case that steady returns.
+// Actions and rates are printed as readable text, with their times converted from microseconds to milliseconds.
+// The meaning of Arg depends on the kind of action: it is a bit mask of servers for a partition, a delay for a
+// lag, and a factor for a slow disk. The Arg of a crash is not printed.
 func TestActionsAndRatesAsText(t *testing.T) {
 	for want, a := range map[string]Action{
 		"   20.000 ms crash S2 for 5.0 ms":         {At: 20_000, Kind: Crash, Node: 2, For: 5000, Arg: 77},

@@ -70,10 +70,12 @@ func ExampleChanger() {
 	// leave → voters=(2 4 5 6) learners=(1) <nil>
 }
 
-// In each row, before lists the steps that build the cluster, separated by "|", and step must then fail with
-// the error want. In a step, v1 adds voter 1, l1 makes node 1 a learner, and r1 removes it. A step that starts
-// with "joint" enters a joint configuration, and "leave" leaves it. A "joint" at the end of before is ignored.
+// An impossible membership change must fail with an error that says why, and must leave the configuration as it
+// was.
 func TestChangesThatCannotBeMade(t *testing.T) {
+	// Each row has the steps that build the cluster, separated by "|", and then the step that must fail. In a
+	// step, v1 adds voter 1, l1 makes node 1 a learner, and r1 removes it. A step that starts with "joint"
+	// enters a joint configuration, and "leave" leaves it. The trailing "joint" in "v1 joint" is ignored.
 	for _, row := range []struct{ name, before, step, want string }{
 		{"two voters at once", "v1", "v2 v3", "changing several voters at once requires a joint configuration"},
 		{"one voter replaced by another", "v1 joint", "v2 r1",
@@ -191,8 +193,9 @@ func requireQuorumsMeet(t *testing.T, a, b tracker.Config, at string) {
 
 func ids(m tracker.ProgressMap) []uint64 { return slices.Sorted(maps.Keys(m)) }
 
-// Each key is a part of the expected error. C1 forbids a node to be both voter and learner, C2 requires
-// LearnersNext to be outgoing voters, and C3 allows AutoLeave only in a joint configuration.
+// Restore must refuse a configuration that breaks an invariant. C1 forbids a node to be both voter and learner,
+// C2 requires LearnersNext to be outgoing voters, and C3 allows AutoLeave only in a joint configuration. A joint
+// configuration also needs incoming voters, and no node may have the ID 0.
 func TestSnapshotsWithImpossibleMembersAreRefused(t *testing.T) {
 	for want, cs := range map[string]pb.ConfState{
 		"invariant C1": {Voters: []uint64{1}, Learners: []uint64{1}},

@@ -11,10 +11,8 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// In the scene, a leader commits the proposal "a", confirms the read r1 with heartbeats, and transfers
-// leadership to S2. The picture has a frame for each Ready that passes through the node's channel readyc. Each
-// expected line shows the contents of that Ready, the proposals in the log by index, and the commit index.
-// 3/t2 is the entry with index 3 and term 2.
+// The picture must show each Ready that the node delivers, in order. In the scene, a leader commits the proposal
+// "a", confirms the read r1 with heartbeats, and transfers leadership to S2.
 func TestTheDrawnReadiesMatchTheNodes(t *testing.T) {
 	var picture lang.Picture
 	require.NoError(t, playCalls(lang.Story{Out: io.Discard, Picture: &picture}))
@@ -26,6 +24,8 @@ func TestTheDrawnReadiesMatchTheNodes(t *testing.T) {
 			readies = append(readies, fmt.Sprint(f.Ready, f.Log, " commit ", f.Commit))
 		}
 	}
+	// Each line shows a Ready, the proposals in the log by index, and the commit index. 3/t2 is the entry with
+	// index 3 and term 2.
 	require.Equal(t, []string{
 		"[Entries 3/t2] map[3:a] commit 2",
 		"[Committed 3/t2] map[3:a] commit 3",

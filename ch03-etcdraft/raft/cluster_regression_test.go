@@ -139,9 +139,9 @@ func TestRegression_R6_MembersFromASnapshotAreThoseOfTheLog(t *testing.T) {
 	require.Equal(t, StateFollower, c.node(5).BasicStatus().RaftState, "R6: a learner does not campaign")
 }
 
-// Regression R8: the index and term are enough to confirm a write. While entry 2 of term 2 is being written,
-// one leader replaces it with an entry of term 3, and the next leader puts it back. The replacement never
-// reaches the disk, because there is no other Ready before Advance. A call ents(index, term) builds one entry.
+// Regression R8: an entry that is replaced and then put back during its disk write must count as stored, because
+// its index and term are the same. While entry 2 of term 2 is being saved, one leader replaces it with an entry
+// of term 3, and the next leader puts it back. The replacement never reaches the disk.
 func TestRegression_R8_AnEntryThatComesBackIsTheOneOnDisk(t *testing.T) {
 	c := newTestCluster(t, 3)
 	m := c.members[2]
@@ -150,7 +150,7 @@ func TestRegression_R8_AnEntryThatComesBackIsTheOneOnDisk(t *testing.T) {
 			Type: pb.MsgApp, From: leader, To: 2, Term: term, Index: 1, LogTerm: 1, Entries: entries,
 		}))
 	}
-	receive(2, 1, ents(2, 2))
+	receive(2, 1, ents(2, 2)) // The arguments of ents are the index and the term.
 	rd := m.rn.Ready()
 	receive(3, 3, ents(2, 3))
 	require.Empty(t, m.rn.EarlyReady().Entries, "R8: a second write while the first is under way")

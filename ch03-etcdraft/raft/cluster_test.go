@@ -458,8 +458,8 @@ func TestNoOtherLeaderIsElectedWhileALeaseHolds(t *testing.T) {
 	}
 }
 
-// With pre-vote, a member that was cut off does not depose the leader when it is connected again. Without
-// pre-vote, the same steps raise the term.
+// With PreVote and CheckQuorum, a member that was cut off does not depose the leader when it is connected again.
+// Without them, the same steps raise the term.
 func TestPreVoteKeepsTheTerm(t *testing.T) {
 	for _, preVote := range []bool{true, false} {
 		c := newTestCluster(t, 3, func(c *Config) { c.PreVote, c.CheckQuorum = preVote, preVote })

@@ -53,8 +53,8 @@ func TestConfigDefaults(t *testing.T) {
 	require.Zero(t, given.MaxCommittedSizePerReady, "the caller's Config does not change")
 }
 
-// The election timeout is drawn uniformly from [ElectionTick, 2*ElectionTick-1], using the node's own
-// source of randomness.
+// Without a RandIntn in its Config, the node draws its election timeout from its own source of randomness. Every
+// value in [ElectionTick, 2*ElectionTick-1] must occur, and no other.
 func TestElectionTimeoutRange(t *testing.T) {
 	c := testConfig(NewMemoryStorage())
 	c.RandIntn = nil
@@ -95,8 +95,8 @@ func TestStartRefusesABadStorage(t *testing.T) {
 	}
 }
 
-// The storage has a snapshot at index 3, followed by entries 4 and 5. In each row, app is Config.Applied, and
-// text is a part of the expected panic.
+// A node must panic at startup if its commit index is outside its log, or if Config.Applied is not between the
+// snapshot and the commit index. The storage has a snapshot at index 3, followed by entries 4 and 5.
 func TestStartRefusesAnImpossibleState(t *testing.T) {
 	for _, row := range []struct {
 		name string

@@ -11,8 +11,8 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// Each row has the result of a Describe function and the expected text. In that text, 2/t1 means index 2 and
-// term 1, and v2 is a change that adds voter 2. The context "r" of a read is printed as the byte 114.
+// The Describe functions format Raft's values as readable text. In that text, 2/t1 means index 2 and term 1, and
+// v2 is a change that adds voter 2. The context "r" of a read is printed as the byte 114.
 func TestDescribe(t *testing.T) {
 	cc, err := confChangeEntry(pb.ConfChange{Type: pb.ConfChangeAddNode, NodeID: 2})
 	require.NoError(t, err)

@@ -53,13 +53,13 @@ func (c *cluster) settleWhileWriting(writing ...uint64) {
 	}
 }
 
-// While the leader's disk is busy, the two followers form a quorum. They apply the entries, and confirm a
-// read for the leader. The leader itself applies nothing until its write has finished.
+// While the leader's disk is busy, the two followers form a quorum. They apply the entries, and confirm a read
+// for the leader. The leader itself applies nothing until its disk has finished.
 func TestFollowersCommitWhileTheLeaderWrites(t *testing.T) {
 	c := newTestCluster(t, 3)
 	c.elect(1)
 	c.propose(1, "a")
-	finish := c.write(1) // The leader starts a write, which lasts until finish is called.
+	finish := c.write(1) // The leader starts a disk write, which lasts until finish is called.
 	c.propose(1, "b")
 	c.node(1).ReadIndex([]byte("read"))
 	c.tick(1, 1)
@@ -73,8 +73,8 @@ func TestFollowersCommitWhileTheLeaderWrites(t *testing.T) {
 	c.requireApplied(1, "a", "b")
 }
 
-// The only reachable follower is busy with a write for three election timeouts. Its responses to heartbeats
-// still confirm a read, but nothing is committed until the write has finished.
+// The disk of the only reachable follower is busy for three election timeouts. The follower's responses to
+// heartbeats still confirm a read, but nothing is committed until its disk has finished.
 func TestAFollowerRespondsToHeartbeatsWhileWriting(t *testing.T) {
 	c := newTestCluster(t, 3)
 	c.elect(1)
@@ -82,7 +82,7 @@ func TestAFollowerRespondsToHeartbeatsWhileWriting(t *testing.T) {
 	c.propose(1, "a")
 	c.handleMembers(1)
 	c.deliver(ofType(pb.MsgApp))
-	finish := c.write(2) // Member 2 starts a write, which lasts until finish is called.
+	finish := c.write(2) // Member 2 starts a disk write, which lasts until finish is called.
 	c.node(1).ReadIndex([]byte("read"))
 	c.propose(1, "b")
 	for range 3 * c.raft(1).electionTimeout {
@@ -97,8 +97,8 @@ func TestAFollowerRespondsToHeartbeatsWhileWriting(t *testing.T) {
 	c.requireApplied(1, "a", "b")
 }
 
-// A single voter must send nothing to its learner ("l2") during a write, because its vote for itself may not
-// be on disk yet. After a crash, it could be elected again in the same term and append entries that differ
+// A single voter must send nothing to its learner ("l2") during a disk write, because its vote for itself may
+// not be on disk yet. After a crash, it could be elected again in the same term and append entries that differ
 // from those it had sent.
 func TestASingleVoterSendsNothingWhileItWrites(t *testing.T) {
 	c := newTestCluster(t, 1)
@@ -109,7 +109,7 @@ func TestASingleVoterSendsNothingWhileItWrites(t *testing.T) {
 	c.network = nil
 	c.propose(1, "a")
 
-	// Taking a Ready without calling Advance leaves the member in the middle of a write.
+	// Taking a Ready without calling Advance leaves the member in the middle of a disk write.
 	c.node(1).Ready()
 	c.propose(1, "b")
 	c.tick(1, 1)
@@ -140,8 +140,8 @@ func TestAMembershipChangeWaitsForTheVoteThatCommitsIt(t *testing.T) {
 	require.Empty(t, m.rn.EarlyReady().Messages, "P1: no message has a term that is not saved yet")
 }
 
-// A leader whose disk is stuck cannot acknowledge any writes, so a member with a working disk should take
-// over. If all disks are stuck, no member can take over, so the leader stays.
+// A leader whose disk is stuck cannot respond to any proposal, so a member with a working disk should take over.
+// If all disks are stuck, no member can take over, so the leader stays.
 func TestALeaderWhoseDiskIsStuckStepsDown(t *testing.T) {
 	for _, row := range []struct {
 		name   string
@@ -154,7 +154,7 @@ func TestALeaderWhoseDiskIsStuckStepsDown(t *testing.T) {
 		c := newTestCluster(t, 3, func(c *Config) { c.CheckQuorum = true })
 		c.elect(1)
 		c.propose(1, "a")
-		c.write(1) // The leader starts a write that never finishes.
+		c.write(1) // The leader starts a disk write that never finishes.
 		stuck := []uint64{1}
 		if row.others {
 			c.deliver(ofType(pb.MsgApp))
@@ -176,9 +176,9 @@ func TestALeaderWhoseDiskIsStuckStepsDown(t *testing.T) {
 	}
 }
 
-// The leader's write never finishes, so it must transfer leadership. All followers have the same log, and the
-// tie would go to member 5, which is down. The leader must choose another member, because it refuses all
-// proposals while it waits for a transfer.
+// A leader whose disk is stuck must transfer leadership to a member that is still responding, because it refuses
+// all proposals while it waits for the transfer. Here all followers have the same log, and the tie would
+// otherwise go to member 5, which is down.
 func TestALeaderWhoseDiskIsStuckTransfersToAnActiveMember(t *testing.T) {
 	c := newTestCluster(t, 5, func(c *Config) { c.CheckQuorum = true })
 	c.elect(1)
@@ -250,8 +250,8 @@ func (c *cluster) ticksToNextTerm(id uint64) (ticks int) {
 	return ticks
 }
 
-// Vote requests and votes are sent only after the disk has saved them. If that was slow on this node, it may
-// be just as slow on the others, so the node allows more time for the election. Here the write takes 100
+// Vote requests and votes are sent only after the disk has saved them. If that was slow on this node, it may be
+// just as slow on the others, so the node allows more time for the election. Here saving the vote takes 100
 // election timeouts, during which the node must not start another election. Its timeout then has the maximum
 // length, which is five times the normal one.
 func TestTheElectionTimeoutGrowsWhenVotesAreSlow(t *testing.T) {

@@ -95,11 +95,11 @@ func (b *batcher) makeBusy() {
 }
 
 // An idle leader sends each proposal immediately, in a message of its own. After a large batch, the leader
-// counts as busy and holds proposals back. After busyBatches small batches, it is idle again. b.propose(n,
-// size) makes n proposals of size bytes. takeSent returns the number of entries in each new message to node 2.
+// counts as busy and holds proposals back. After several small batches (busyBatches), it is idle again.
 func TestProposalsWaitOnlyWhileTheLeaderIsBusy(t *testing.T) {
 	inBatcher(t, func(b *batcher) {
-		b.propose(3, 1)
+		b.propose(3, 1) // Make three proposals of one byte.
+		// takeSent returns the number of entries in each new message to node 2.
 		require.Equal(b.t, []int{1, 1, 1}, b.takeSent())
 		b.makeBusy()
 		for range busyBatches {
@@ -113,23 +113,22 @@ func TestProposalsWaitOnlyWhileTheLeaderIsBusy(t *testing.T) {
 	})
 }
 
-// makeBusy appends a batch that ends at index 12. Two local proposals and a forwarded one are held back until
-// node 2 acknowledges that index, and are then sent in one message. takeSent returns the number of entries in
-// each new message to node 2.
+// A busy leader holds new proposals back until its previous batch is committed, and then sends them in one
+// message. Here two proposals are local, and a third is forwarded.
 func TestABatchWaitsUntilTheLastOneIsCommitted(t *testing.T) {
 	inBatcher(t, func(b *batcher) {
-		b.makeBusy()
+		b.makeBusy() // This batch ends at index 12.
 		b.propose(2, 1)
 		b.receive(pb.Message{Type: pb.MsgProp, Entries: []pb.Entry{{Data: []byte("forwarded")}}})
 		require.Empty(b.t, b.takeSent())
 		b.acknowledge(2, 12)
+		// takeSent returns the number of entries in each new message to node 2.
 		require.Equal(b.t, []int{3}, b.takeSent(), "node 3 is far behind, and is not waited for")
 	})
 }
 
-// The previous batch, entries 5 to 12, is committed with the help of node 2. Node 3 has acknowledged index 4,
-// so it lacks only that batch. The leader therefore holds two new proposals back until node 3 has acknowledged
-// index 12 as well. takeSent returns the number of entries in each new message to node 2.
+// Even after its previous batch is committed, a busy leader holds new proposals back for a follower that lacks
+// only that batch. Here the batch is entries 5 to 12, and node 3 has acknowledged index 4.
 func TestABatchWaitsForAMemberThatKeepsUp(t *testing.T) {
 	inBatcher(t, func(b *batcher) {
 		b.makeBusy()
@@ -138,22 +137,23 @@ func TestABatchWaitsForAMemberThatKeepsUp(t *testing.T) {
 		b.propose(2, 1)
 		require.Empty(b.t, b.takeSent())
 		b.acknowledge(3, 12)
+		// takeSent returns the number of entries in each new message to node 2.
 		require.Equal(b.t, []int{2}, b.takeSent())
 	})
 }
 
-// No follower responds. A batch must still be sent MaxBatchDelay after its first proposal, and a second
-// proposal must not restart that timer. b.propose(n, size) makes n proposals of size bytes. takeSent returns
-// the number of entries in each new message to node 2.
+// Even if no follower responds, a batch must be sent MaxBatchDelay after its first proposal. A second proposal
+// must not restart that timer.
 func TestABatchWaitsOnlyForItsDelay(t *testing.T) {
 	inBatcher(t, func(b *batcher) {
 		b.makeBusy()
 		for range 2 {
-			b.propose(1, 1)
+			b.propose(1, 1) // Make one proposal of one byte.
 			time.Sleep(testBatchDelay - time.Nanosecond)
 			b.propose(1, 1)
 			require.Empty(b.t, b.takeSent())
 			time.Sleep(time.Nanosecond)
+			// takeSent returns the number of entries in each new message to node 2.
 			require.Equal(b.t, []int{2}, b.takeSent(), "invariant 2: the time counts from the first proposal")
 		}
 	})
@@ -183,14 +183,14 @@ func TestAFullBatchDoesNotWait(t *testing.T) {
 	})
 }
 
-// Two proposals are waiting in a batch when a third one arrives that is bound to the past term 1. The third is
-// dropped. The first two are sent in one message, because proposals reach raft in the order of their arrival.
-// takeSent returns the number of entries in each new message to node 2.
+// A proposal that is bound to a past term is dropped, but the two proposals that are waiting in the batch must
+// not be dropped with it. The node passes them to raft first, and they are sent in one message.
 func TestARefusedProposalDoesNotFailItsBatch(t *testing.T) {
 	inBatcher(t, func(b *batcher) {
 		b.makeBusy()
 		b.propose(2, 1)
 		require.ErrorIs(b.t, b.ProposeInTerm(b.t.Context(), 1, []byte("old")), ErrProposalDropped)
+		// takeSent returns the number of entries in each new message to node 2.
 		require.Equal(b.t, []int{2}, b.takeSent(), "invariant 1: the earlier ones go first")
 	})
 }
@@ -242,16 +242,16 @@ func TestEachProposalOfABatchIsCheckedSeparately(t *testing.T) {
 	}
 }
 
-// A follower forwards the proposals of several clients in one message. Here 50 of the allowed 100 bytes are in
-// use, so the leader must drop the proposal of 60 bytes and still accept the small one. b.propose(n, size)
-// makes n proposals of size bytes. takeSent returns the number of entries in each new message to node 2.
+// A follower forwards the proposals of several clients in one message, and the leader must accept or drop each
+// of them separately. Here 50 of the allowed 100 bytes are in use, so only the proposal of 60 bytes is dropped.
 func TestEachForwardedProposalIsCheckedSeparately(t *testing.T) {
 	inLimitedBatcher(t, 100, func(b *batcher) {
-		b.propose(1, 50)
+		b.propose(1, 50) // Make one proposal of 50 bytes.
 		b.takeSent()
 
 		entries := []pb.Entry{{Data: make([]byte, 60)}, {Data: []byte("fits")}}
 		b.receive(pb.Message{Type: pb.MsgProp, Entries: entries})
+		// takeSent returns the number of entries in each new message to node 2.
 		require.Equal(b.t, []int{1}, b.takeSent())
 	})
 }

@@ -104,6 +104,7 @@ func inBubble(t *testing.T, f func(t *testing.T, s *server)) {
 	})
 }
 
+// A node that is the only voter applies its proposals, in the order in which they were made.
 func TestNodeProposes(t *testing.T) {
 	inBubble(t, func(t *testing.T, s *server) {
 		require.NoError(t, s.Propose(t.Context(), []byte("a")))

@@ -8,8 +8,8 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// Invariant P1: entries that are already on disk may be applied while the others are being written. In each
-// row, now is the number of committed entries that may be applied before the save.
+// Invariant P1: committed entries that are already on disk may be applied while the others are being saved. The
+// last column is the number of entries that may be applied before the save.
 func TestOnlyStoredEntriesAreAppliedBeforeTheSave(t *testing.T) {
 	committed := []pb.Entry{{Index: 3}, {Index: 4}, {Index: 5}}
 	for _, row := range []struct {
@@ -33,9 +33,9 @@ func TestOnlyStoredEntriesAreAppliedBeforeTheSave(t *testing.T) {
 	}
 }
 
-// Invariant P2 says that a promise, such as a vote or an acknowledgment, is saved before it is sent. A leader
-// whose term and vote are already saved may send first, and so may a response to a heartbeat. The steps are
-// successive Readies of one node, and now says whether their messages may be sent before the save.
+// Invariant P2 says that a promise, such as a vote or an acknowledgment, is saved before it is sent. Two kinds
+// of message need not wait: those of a leader whose term and vote are already saved, and responses to
+// heartbeats. The steps are successive Readies of one node. Those marked "now: true" may send before the save.
 func TestOnlyALeaderSendsBeforeTheSave(t *testing.T) {
 	var p Planner
 	becomes := func(role StateType) *SoftState { return &SoftState{RaftState: role} }

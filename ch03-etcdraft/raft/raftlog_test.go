@@ -16,15 +16,17 @@ func halfStored(maxBytes uint64) *raftLog {
 	return l
 }
 
-// The log has a snapshot at index 3, stored entries 4 and 5 of term 1, and unstable entries 6 and 7 of term 2.
-// Each row asks for the entries in [lo, hi), up to max bytes. The function ents takes the first index and then
-// the term of each entry.
+// The log returns a range of entries in one piece, whether they are stored, unstable or both, and cuts the range
+// short at a size limit. Here it has a snapshot at index 3, stored entries 4 and 5 of term 1, and unstable
+// entries 6 and 7 of term 2.
 func TestRaftLogJoinsStorageAndUnstable(t *testing.T) {
 	l := halfStored(noLimit)
 	size := uint64(ents(4, 1)[0].Size())
 	require.EqualValues(t, 4, l.firstIndex())
 	require.EqualValues(t, 7, l.lastIndex())
 	require.EqualValues(t, 2, l.lastTerm())
+	// Each row asks for the range [lo, hi). The function ents takes the first index and then the term of each
+	// entry.
 	for _, row := range []struct {
 		name        string
 		lo, hi, max uint64
@@ -60,7 +62,8 @@ func TestRaftLogLimitLeavesNoGap(t *testing.T) {
 	require.Equal(t, ents(4, 1), l.nextEnts(), "5 does not fit, so 6 must wait too")
 }
 
-// The log has a snapshot at index 3 of term 1, stored entries 4 and 5, and unstable entries 6 and 7.
+// The log knows the term of its snapshot (index 3), of its stored entries (4 and 5) and of its unstable entries
+// (6 and 7).
 func TestRaftLogTerm(t *testing.T) {
 	l := halfStored(noLimit)
 
@@ -74,11 +77,11 @@ func TestRaftLogTerm(t *testing.T) {
 	require.False(t, l.matchTerm(6, 1))
 }
 
-// nextEnts returns the entries that are committed but not applied. The log panics on an attempt to commit
-// beyond its end, to apply backward or beyond the commit index, or to replace a committed entry. The log has a
-// snapshot at index 3, stored entries 4 and 5 of term 1, and unstable entries 6 and 7 of term 2. The function
-// ents takes the first index and then the term of each entry.
+// nextEnts returns the entries that are committed but not applied. The log panics on an attempt to commit beyond
+// its end, to apply backward or beyond the commit index, or to replace a committed entry.
 func TestRaftLogTracksCommittedAndApplied(t *testing.T) {
+	// The log has a snapshot at index 3, entries 4 and 5 of term 1, and entries 6 and 7 of term 2. The function
+	// ents takes the first index and then the term of each entry.
 	l := halfStored(noLimit)
 	require.EqualValues(t, 3, l.applied, "the entries in the snapshot were applied")
 	require.Nil(t, l.nextEnts())
@@ -112,6 +115,8 @@ func TestRaftLogPaginatesCommittedEntries(t *testing.T) {
 	require.False(t, l.hasNextEnts())
 }
 
+// Restoring a snapshot replaces the whole log. Everything up to the snapshot's index counts as committed, and no
+// entry is left to apply.
 func TestRaftLogRestore(t *testing.T) {
 	l := halfStored(noLimit)
 	snap := pb.Snapshot{Metadata: pb.SnapshotMetadata{Index: 20, Term: 4}}

@@ -207,8 +207,8 @@ func TestNewTermForgetsTheVote(t *testing.T) {
 	require.Equal(t, None, r.Vote)
 }
 
-// A Ready needs an fsync if it has a new term, a new vote or new entries. In each row, st is the new HardState
-// and n is the number of new entries.
+// A Ready needs an fsync if it has a new term, a new vote or new entries. Each row gives the new HardState and
+// the number of new entries.
 func TestMustSync(t *testing.T) {
 	prev := pb.HardState{Term: 1, Vote: 1, Commit: 1}
 	for _, row := range []struct {

@@ -276,7 +276,8 @@ func TestRegression_R9_RestartFromApplied(t *testing.T) {
 	require.Equal(t, []string{"b", "c"}, m.applied)
 }
 
-// Regression R10: without a limit, proposals that are not committed fill the memory.
+// Regression R10: without a limit, proposals that are not committed fill the memory. A proposal that would
+// exceed the limit is therefore dropped, unless it is empty or nothing else is uncommitted.
 func TestRegression_R10_UncommittedSizeIsLimited(t *testing.T) {
 	m := startMember(t, func(c *Config) { c.MaxUncommittedEntriesSize = 100 })
 	data := []byte(strings.Repeat("x", 30))

@@ -51,10 +51,11 @@ func TestAnUnreachableMemberLearnsOfACommitAfterItsFirstResponse(t *testing.T) {
 	require.Equal(t, []uint64{5, 5, 5}, c.committed())
 }
 
-// A message that carries nothing new still costs a packet and a response, so the leader sends no such messages
-// other than heartbeats. The test counts the append messages without entries after a configuration change. The
-// changes update a member (u), add a learner (l), remove a member (r) or add a voter (v). Member 4 is never
-// started, so messages to it are not counted.
+// After a configuration change, the leader announces the new commit index in append messages without entries.
+// It must not send the same announcement twice, because each one costs a packet and a response.
+//
+// The changes update a member (u), add a learner (l), remove a member (r) or add a voter (v). Member 4 is
+// never started, so messages to it are not counted.
 func TestAMemberIsSentEachCommitIndexOnce(t *testing.T) {
 	for _, change := range []string{"u2", "l4", "r3", "v4 r3"} {
 		c := newTestCluster(t, 3)

@@ -17,8 +17,8 @@ func threeToFive(t *testing.T) *MemoryStorage {
 	return s
 }
 
-// The storage had entries 1 to 5, each with a term equal to its index, and is compacted at 3. Entry 3 remains
-// as a dummy entry, which does not count as part of the log.
+// After entries 1 to 5 are compacted at 3, the log runs from 4 to 5. Entry 3 remains as a dummy entry, which
+// keeps its term but does not count as part of the log.
 func TestMemoryStorageWorkedExample(t *testing.T) {
 	s := threeToFive(t)
 	first, _ := s.FirstIndex()
@@ -28,7 +28,8 @@ func TestMemoryStorageWorkedExample(t *testing.T) {
 	require.Equal(t, pb.Entry{Index: 3, Term: 3}, s.ents[0], "the dummy keeps index and term, and has no data")
 }
 
-// The storage had entries 1 to 5, each with a term equal to its index, and is compacted at 3.
+// The storage knows the terms from the last compacted entry to the last entry, and returns an error for any
+// other index. Here entries 1 to 5 are compacted at 3, and each has a term equal to its index.
 func TestMemoryStorageTerm(t *testing.T) {
 	s := threeToFive(t)
 	for _, row := range []struct {
@@ -46,9 +47,11 @@ func TestMemoryStorageTerm(t *testing.T) {
 	}
 }
 
-// The storage holds entries 4 to 6, each with a term equal to its index, after a dummy entry at index 3. Each
-// row asks for the entries in [lo, hi), up to max bytes. The function ents takes the first index and then the
-// term of each entry.
+// The method Entries returns the range [lo, hi), shortened to fit a size limit but never to less than one
+// entry. It refuses a range that begins with a compacted entry.
+//
+// The storage is compacted at 3 and holds entries 4 to 6, each with a term equal to its index. The helper ents
+// takes the first index and then the term of each entry.
 func TestMemoryStorageEntries(t *testing.T) {
 	s := threeToFive(t)
 	require.NoError(t, s.Append(ents(6, 6)))
@@ -78,7 +81,8 @@ func TestMemoryStorageEntries(t *testing.T) {
 	require.Equal(t, ErrUnavailable, err, "only the dummy is left")
 }
 
-// EntriesAfter serves readers that do not know the last index, which may change at any moment.
+// EntriesAfter(i) returns all entries after index i. If the log has been truncated to i or below, the result
+// is empty instead of an error. The call fails only if entry i+1 has been compacted.
 func TestMemoryStorageEntriesAfter(t *testing.T) {
 	ms := NewMemoryStorage()
 	require.NoError(t, ms.ApplySnapshot(pb.Snapshot{Metadata: pb.SnapshotMetadata{Index: 3, Term: 1}}))
@@ -98,9 +102,11 @@ func TestMemoryStorageEntriesAfter(t *testing.T) {
 	require.ErrorIs(t, err, ErrCompacted)
 }
 
-// Each row appends ents to a storage that holds entries 4 and 5, whose terms are 4 and 5. The result want
-// begins with the dummy entry at index 3, which keeps the term of the last compacted entry. The arguments of
-// the function ents are the first index and then the term of each entry.
+// Appended entries replace the stored ones from their first index on, except that compacted indexes are
+// ignored. An append that would leave a gap panics.
+//
+// Each row starts with entries 4 and 5, of terms 4 and 5, after a dummy entry for the compacted index 3. The
+// expected log includes that dummy. The helper ents takes the first index and then the term of each entry.
 func TestMemoryStorageAppend(t *testing.T) {
 	for _, row := range []struct {
 		name       string
@@ -151,8 +157,9 @@ func TestMemoryStorageSnapshots(t *testing.T) {
 	require.Equal(t, []pb.Entry{{Index: 9, Term: 7}}, s.ents, "the log starts again after the snapshot")
 }
 
-// The storage is already compacted at 3 and ends at 5. Compact refuses an index that is already compacted,
-// leaves only a dummy entry when it compacts everything, and panics beyond the last index.
+// Compact refuses an index that is already compacted, leaves only a dummy entry when it compacts everything,
+// and panics beyond the last index. No snapshot can be created below the compacted index. At the start, the
+// storage is compacted at 3 and ends at 5.
 func TestMemoryStorageCompact(t *testing.T) {
 	s := threeToFive(t)
 	require.Equal(t, ErrCompacted, s.Compact(2))

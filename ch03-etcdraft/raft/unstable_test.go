@@ -8,9 +8,9 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// The application is handed entries 6 to 8 to write, and entry 9 arrives in the meantime. Once the write is
-// confirmed, only entry 9 is unstable. The function ents takes the first index and then the term of each
-// entry.
+// An entry stays unstable until the application confirms that it is on disk. Here entry 9 arrives while the
+// application is saving entries 6 to 8, so only entry 9 is unstable afterward. The helper ents takes the first
+// index and then the term of each entry.
 func TestUnstableWorkedExample(t *testing.T) {
 	u := newUnstable(6, DiscardLogger())
 	u.truncateAndAppend(ents(6, 1, 1, 1))
@@ -24,9 +24,9 @@ func TestUnstableWorkedExample(t *testing.T) {
 	require.Equal(t, ents(6, 1, 1, 1), handedOut, "U4: entries that were handed out do not change")
 }
 
-// Each row appends ents to the unstable entries 5 to 7 of term 1. The new entries replace everything from
-// their first index on. An append that would leave a gap panics. The function ents takes the first index and
-// then the term of each entry.
+// New entries replace everything from their first index on, and an append that would leave a gap panics. Each
+// row starts with the unstable entries 5 to 7 of term 1. The helper ents takes the first index and then the
+// term of each entry.
 func TestUnstableReplacesFromTheFirstIndexOn(t *testing.T) {
 	for _, row := range []struct {
 		name       string

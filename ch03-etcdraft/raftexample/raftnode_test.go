@@ -43,8 +43,8 @@ func TestAnyMemberAcceptsRequests(t *testing.T) {
 	get.requireValue(t, "1", "a read on any member includes acknowledged writes")
 }
 
-// A call of swap names the key, the expected value and the new value. The reply holds the value that the key
-// had before, whether the swap succeeded or was refused.
+// A compare-and-swap stores the new value only if the key has the expected one. Either way, the reply holds
+// the value that the key had before. The calls read swap(key, expected, new).
 func TestCompareAndSwap(t *testing.T) {
 	c := newCluster(t, 1, 1)
 	m := c.members[1]
@@ -58,7 +58,8 @@ func TestCompareAndSwap(t *testing.T) {
 	m.getKey("a").requireValue(t, "2", "swapped")
 }
 
-// Keys and values need not be valid UTF-8. The PUT returns an empty value because the key is new.
+// Keys and values that are not valid UTF-8 pass through the log and a snapshot unchanged. The PUT returns an
+// empty value because the key is new.
 func TestKeysAndValuesAreBytes(t *testing.T) {
 	c := newCluster(t, 1, 1)
 	m := c.members[1]
@@ -186,7 +187,7 @@ func TestAReadWaitsUntilItsIndexIsApplied(t *testing.T) {
 	get.requireValue(t, "1", "applied first: the entry has now been applied")
 }
 
-// A member that needs compacted entries gets a snapshot.
+// A member that needs compacted entries gets a snapshot, and can later restart from that snapshot.
 func TestALaggingMemberCatchesUpBySnapshot(t *testing.T) {
 	c := newCluster(t, 1, 1, 2, 3).withSmallLimits()
 	c.members[1].elect()
@@ -272,9 +273,9 @@ func TestMixedUpAddressesAreReported(t *testing.T) {
 		"mixed up")
 }
 
-// A member does not acknowledge what it could not write (invariant N3 of raftNode). The next write fails on
-// both the leader and a follower. The leader may send its append messages, which go out before its write, but
-// must not respond to the client. The follower must send nothing.
+// A member does not acknowledge an entry that it could not save (invariant N3 of raftNode). Here the next disk
+// write fails on both the leader and a follower. The leader may send its append messages, which go out before
+// it saves the entry, but must not respond to the client. The follower must send nothing.
 func TestAMemberWhoseDiskFailsSendsNothing(t *testing.T) {
 	c := newCluster(t, 1, 1, 2, 3)
 	leader, follower := c.members[1], c.members[2]

@@ -165,19 +165,26 @@ func (s *servers) requireHTTP(code int, text string, id uint64, method, path, bo
 	require.Contains(s.t, gotText, text)
 }
 
-// The test walks through the HTTP API for keys and then for members. Each line gives the expected status and
-// a part of the expected body, followed by the member to ask, the method, the path and the request's body.
+// The HTTP API reads and writes keys through any member, lists and adds members, and refuses invalid requests.
+// The arguments of requireHTTP are the expected status and a part of the expected body, followed by the member
+// to ask, the method, the path and the request's body.
 func TestHTTP(t *testing.T) {
 	inVirtualTime(t, func(s *servers) {
 		s.requireHTTP(404, "no such key", 1, "GET", "/kv/a", "")
 		s.requireHTTP(200, "", 1, "PUT", "/kv/a", "1")
 		s.requireHTTP(200, "1", 2, "GET", "/kv/a", "")
+
+		// With ?prev=, a PUT succeeds only if the key has that value.
 		s.requireHTTP(412, "1", 3, "PUT", "/kv/a?prev=0", "2")
 		s.requireHTTP(200, "1", 3, "PUT", "/kv/a?prev=1", "2")
 		s.requireHTTP(200, "2", 1, "GET", "/kv/a", "")
+
+		// Keys and values may contain any bytes, but the size of a value is limited.
 		s.requireHTTP(200, "", 1, "PUT", "/kv/dir/with%2Fslash%ff", "\xff")
 		s.requireHTTP(200, "\xff", 2, "GET", "/kv/dir/with%2Fslash%ff", "")
 		s.requireHTTP(413, "", 1, "PUT", "/kv/a", strings.Repeat("x", maxValueBytes+1))
+
+		// A new member needs a nonzero ID and a valid URL, and an unknown member cannot be removed.
 		s.requireHTTP(200, `{"1":"http://one","2":"http://two","3":"http://three"}`, 1, "GET", "/members", "")
 		s.requireHTTP(400, "from 1 to", 1, "POST", "/members/0", "http://four")
 		s.requireHTTP(400, "listens", 1, "POST", "/members/4", "four")
@@ -303,6 +310,8 @@ func TestClientsOfServersAreLinearizable(t *testing.T) {
 	})
 }
 
+// Start explains what is wrong with a configuration that has no ID, that has no log and transport, or whose
+// peers omit the member itself. It also refuses a log that ends before its commit index.
 func TestConfigErrorsSayWhatToDo(t *testing.T) {
 	_, err := Start(Config{})
 	require.ErrorContains(t, err, "from 1 to 65535")

@@ -31,8 +31,9 @@ func TestConfChangesAsText(t *testing.T) {
 	}
 }
 
-// The three booleans say whether the change enters a joint configuration, whether that configuration ends
-// automatically, and whether the change leaves one. The second is checked only if the first is true.
+// A change enters a joint configuration if it has several parts or explicitly asks for one, and an empty
+// change leaves it. The three booleans say whether the change enters a joint configuration, whether raft then
+// leaves it automatically, and whether the change leaves one. The second is checked only if the first is true.
 func TestWhenAChangeIsJoint(t *testing.T) {
 	one, two := make([]raftpb.ConfChangeSingle, 1), make([]raftpb.ConfChangeSingle, 2)
 	for _, c := range []struct {
@@ -70,6 +71,8 @@ func TestWhenAChangeIsJoint(t *testing.T) {
 	}
 }
 
+// A ConfChange is encoded as an EntryConfChange, so that older members can read it. The same change as a
+// ConfChangeV2 is encoded as an EntryConfChangeV2.
 func TestMarshalConfChangeKeepsTheVersion(t *testing.T) {
 	old := raftpb.ConfChange{ID: 7, Type: raftpb.ConfChangeRemoveNode, NodeID: 3, Context: []byte("c")}
 	typ, data, err := raftpb.MarshalConfChange(old)

@@ -71,8 +71,8 @@ message ConfChangeV2 {
 }
 `
 
-// Each call compares the two encodings of one message type, for random values and for the edge cases that it
-// lists. The number is the seed of the random values.
+// The hand-written encoder must produce the same bytes as the protobuf library. Each call checks one message
+// type, with the edge cases that it lists and with random values. The number is the random seed.
 func TestEncodingMatchesTheProtobufLibrary(t *testing.T) {
 	s := wiretest.Compile(t, layout)
 	empty := []byte{}

@@ -13,10 +13,11 @@ func member(match, next uint64) *Progress {
 	return &Progress{Match: match, Next: next, RecentActive: true, Inflights: NewInflights(4, 0)}
 }
 
-// The test follows the leader's view of one follower, which is probed, receives entries, and finally needs a
-// snapshot. MaybeUpdate(i) handles an acknowledgment of index i. MaybeDecrTo(i, hint) handles the rejection of
-// an append that follows index i, where hint is the last index that might match. Both return false if the
-// response is stale.
+// The leader probes a follower until their logs match, then streams entries until the window is full, and
+// probes again after sending a snapshot. Stale responses are ignored along the way.
+//
+// MaybeUpdate(i) handles an acknowledgment of index i. MaybeDecrTo(i, hint) handles the rejection of an append
+// that follows index i, where hint is the last index that might match. Both return false for a stale response.
 func TestProgressStateTransitions(t *testing.T) {
 	pr := member(0, 21) // Match is 0, Next is 21, and at most four messages may be in flight.
 	require.Equal(t, "StateProbe match=0 next=21", pr.String())

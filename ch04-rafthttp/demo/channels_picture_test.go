@@ -15,9 +15,8 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// Each play function prints a demo and draws its frames. Every message in a frame must be drawn on the channel
-// that the printed output names. It must be drawn as having arrived if and only if the receiver has called
-// Process with it.
+// A demo's picture must agree with its printed output. Every message must be drawn on the channel that the
+// output names, and must be drawn as having arrived if and only if the receiver has called Process with it.
 func TestTheMessagesAreDrawnAsPrinted(t *testing.T) {
 	for _, play := range []func(*world){playTransporter, playPeer, playPipeline, playWriter, playSnapshot} {
 		var out strings.Builder

@@ -183,9 +183,9 @@ func (d *mixed) awaitReady() {
 	require.NoError(d.t, etcd.Await(etcd.CheckHealth))
 }
 
-// The cluster consists of Debian's etcd 3.4.23 and a raft node that uses this transport. Whichever
-// member leads, writes and linearizable reads on Debian's member need our responses, and our node must
-// receive the entries.
+// Debian's etcd 3.4.23 and a raft node that uses this transport can form a cluster. They take turns as leader.
+// Under either one, writes and linearizable reads on Debian's member must succeed, and our node must receive
+// the entries.
 func TestDebiansEtcdIsAPeer(t *testing.T) {
 	testenv.Long(t)
 	t.Run("http", func(t *testing.T) { leadInTurn(t, mix{theirs: 1}) })
@@ -330,7 +330,8 @@ func (d *mixed) ask(r *http.Request, url string) answer {
 	}
 }
 
-// Debian's members respond to probes with the current time, in the format that this package parses.
+// Debian's members respond to probes with the current time, in the format that this package parses. Our
+// responses must have the same content type as theirs.
 func TestDebiansEtcdRespondsToProbes(t *testing.T) {
 	d := startWithDebian(t, mix{theirs: 1})
 	d.awaitReady()

@@ -48,10 +48,11 @@ func withLength(m pb.Message) string {
 	return b.String()
 }
 
-// Each row is a request from member 0xb to member 0xa, with the expected status code and body. Both members
-// claim version 3.4.23, and 0xa accepts peers up to version 3.5. A refused request must neither reach raft nor
-// save a database. The responses are those of etcd 3.4.23 (see TestResponsesMatchDebiansEtcd), unless the name
-// of the row says otherwise.
+// The handler responds to valid and invalid requests as etcd 3.4.23 does (see TestResponsesMatchDebiansEtcd),
+// unless the name of the row says otherwise. A refused request must neither reach raft nor save a database.
+//
+// Each row is a request from member 0xb to member 0xa. Both claim version 3.4.23, and 0xa accepts peers up to
+// version 3.5.
 func TestHandlerResponses(t *testing.T) {
 	vote := pb.Message{Type: pb.MsgVote, From: 0xb, To: 0xa, Term: 1}
 	snap := pb.Message{
@@ -242,9 +243,9 @@ func (c *counting) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// Both the header and the body of a request have a time limit. In each case, a client sends c.head, and then
-// keeps sending single bytes with a pause of c.every between them. The server must close the connection before
-// more than c.within has passed.
+// Both the header and the body of a request have a time limit. In each case, a client sends the beginning of a
+// request and then trickles in single bytes. The two durations are the pause between those bytes, and the time
+// within which the server must close the connection.
 func TestASlowSenderIsDisconnected(t *testing.T) {
 	for _, c := range []struct {
 		name, head string

@@ -16,8 +16,9 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// Many hostile clients connect, send garbage and stay connected. Two members must keep exchanging
-// messages in the meantime, and the clients must leave no connections or goroutines behind.
+// Many hostile clients connect, send garbage and stay connected. Two members must keep exchanging messages in
+// the meantime, and the clients must leave no connections or goroutines behind. Incomplete messages must not
+// reach raft, and refusals must be logged.
 func TestHostileClientsLeaveNothingBehind(t *testing.T) {
 	requests := hostileRequests()
 	synctest.Test(t, func(t *testing.T) {

@@ -11,8 +11,9 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// The mailbox has room for 10 messages, but for only 10,000 bytes. Each message counts as its data plus 256
-// bytes, so five messages with 1,500 bytes of data fit, and a sixth does not.
+// A mailbox refuses a message that would exceed its byte limit, unless the mailbox is empty. This one has room
+// for 10 messages, but for only 10,000 bytes. Each message counts as its data plus 256 bytes, so five messages
+// with 1,500 bytes of data fit, and a sixth does not.
 func TestTheQueueIsBoundedInBytes(t *testing.T) {
 	box := newMailbox(10)
 	box.maxBytes = 10_000

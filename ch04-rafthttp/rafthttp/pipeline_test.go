@@ -31,8 +31,9 @@ func TestTheOutcomeOfASnapshotByPipelineIsReported(t *testing.T) {
 	})
 }
 
-// The first of the two URLs that member a has for b really belongs to c. Member c refuses the first message,
-// so a must report b as unreachable and send the second message to the other URL.
+// If a URL turns out to belong to another member, the sender moves on to the next URL. Here the first URL that
+// member A has for B really belongs to C, which refuses the first message. Member A must report B as
+// unreachable and send the second message to the other URL.
 func TestAnotherMembersAddressIsNotUsedAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := memnet.New()

@@ -76,8 +76,9 @@ func TestASnapshotArrivesWithItsDatabase(t *testing.T) {
 	})
 }
 
-// Syncing a large database on a slow disk takes long. Nothing is read from the connection in that time,
-// so net/http assumes that the sender has disconnected. The snapshot must be delivered anyway.
+// Syncing a large database to a slow disk can take longer than the connection's read timeout. If it does,
+// net/http assumes that the sender is gone and cancels the request's context. The snapshot must reach raft
+// anyway.
 func TestASnapshotMayTakeLongToSync(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, a, b := pair(t)
@@ -157,8 +158,8 @@ func TestASnapshotOnACutLinkFails(t *testing.T) {
 		m := NewSnapshotMessage(snapshotTo(b, 7), db, 1<<40)
 		time.AfterFunc(time.Millisecond, func() { n.Cut(a.host(), b.host()) })
 		start := time.Now()
-		// The virtual time does not advance while bytes are sent, so the sender pauses from time to
-		// time.
+		// Virtual time advances only while all goroutines are blocked. Without these pauses, the sender would
+		// always be busy, and the timer that cuts the link would never fire.
 		db.Reader = &slow{r: endless{}, every: 64 << 10, pause: 100 * time.Microsecond}
 		a.tr.SendSnapshot(m)
 		<-m.Done()
@@ -192,9 +193,9 @@ func (s *slow) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// Regression S14: snapshots in quick succession must not be mixed up. The test sends three, each with its
-// index as its database. The first must reach raft with its own database, and the other two must be refused
-// because the first is still being received.
+// Regression S14: snapshots in quick succession must not be mixed up. The test sends three, whose databases
+// are a single byte that holds the snapshot's index. The first must reach raft with its own database, and the
+// other two must be refused because the first is still being received.
 func TestRegression_S14_TwoSnapshotsQuickly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, a, b := pair(t)

@@ -133,9 +133,9 @@ func TestStreamsReconnectAfterACutLinkHeals(t *testing.T) {
 	})
 }
 
-// The first vote request fails because b is not listening yet. The second arrives by pipeline, because a
-// stream is dialed by its receiver, and b does not know a yet. Once b adds a as a peer, the streams open in
-// both directions.
+// A stream is dialed by its receiver, so member A has no stream to B until B adds it as a peer. Until then,
+// member A uses the pipeline: its first vote request fails because B is not listening yet, and its second one
+// arrives. Once both members know each other, the streams open in both directions.
 func TestAPeerThatStartsLaterIsReachedByPipelineThenByStream(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := memnet.New()
@@ -164,8 +164,8 @@ func TestAPeerThatStartsLaterIsReachedByPipelineThenByStream(t *testing.T) {
 
 var reconnects = flag.Int("rafthttp.reconnects", 100, "how often connections are broken")
 
-// Each round resets all connections. In the end there are as many connections as before, and no
-// goroutine is left.
+// Each round resets all connections, and the streams must reopen. In the end there must be as many connections
+// as before, and about as many goroutines.
 func TestReconnectsLeaveNothingBehind(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, a, b := pair(t)
@@ -315,8 +315,8 @@ func TestRegression_M3_MessagesForAnotherMemberAreRefused(t *testing.T) {
 	})
 }
 
-// The Prometheus metric named refused counts refused messages by reason. A message for the wrong member must
-// be counted under only one reason, whichever channel it arrives on.
+// A Prometheus metric counts the refused messages by reason. A message for the wrong member must be counted
+// under only one reason, whichever channel it arrives on.
 func TestARefusedMessageIsCountedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, a, b := pair(t)
@@ -334,8 +334,8 @@ func TestARefusedMessageIsCountedOnce(t *testing.T) {
 	})
 }
 
-// A new member gets requests from members that it does not know yet, and must respond to them. Here b learns
-// the URL of a from the request, and keeps it as a "remote" until a is added as a peer.
+// A new member gets requests from members that it does not know yet, and must respond to them. It learns the
+// sender's URL from the request, and keeps it as a "remote" until the sender is added as a peer.
 func TestAnUnknownSenderCanBeAnswered(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := memnet.New()
@@ -395,8 +395,8 @@ func TestRemovePeerDoesNotWaitForRaft(t *testing.T) {
 	})
 }
 
-// Member a skips the two unusable URLs of b and dials the third. After UpdatePeer, a must dial only the new
-// URLs. Streams are dialed by their receiver, so b.streaming(a) shows whether the dials of a have succeeded.
+// A member skips a peer's unusable URLs and dials the one that works. After UpdatePeer, it must dial only the
+// new URLs. Streams are dialed by their receiver, so b.streaming(a) shows whether member A has reached B.
 func TestTheNextURLIsTriedAfterAFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := memnet.New()
@@ -446,7 +446,7 @@ func TestStartNeedsAnIDAndARaft(t *testing.T) {
 var errDisk = errors.New("disk full")
 
 // Every message that is not delivered must be reported to raft with ReportUnreachable, and a failed snapshot
-// also with ReportSnapshot. The function reported returns the total number of ReportUnreachable calls so far.
+// also with ReportSnapshot. The expected numbers are running totals of the ReportUnreachable calls.
 func TestUndeliveredMessagesAreReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := memnet.New()

@@ -61,10 +61,11 @@ func get(t *testing.T, url string, info TLSInfo) error {
 	return err
 }
 
-// In each case, rule changes the server's settings, and refused says whether the server must refuse the
-// client. Every refused client fails just one check. All clients connect from the loopback address, so a
-// certificate for 10.9.8.7 fails the check of the client's address. The last lines check the other direction,
-// in which a client refuses a server from an unknown CA.
+// A server refuses a client whose certificate is missing, untrusted or expired, or has a name or address that
+// is not allowed. A client likewise refuses a server from an unknown CA.
+//
+// Each case gives a change to the server's settings, a client, and whether that client must be refused. All
+// clients connect from the loopback address, so a certificate for 10.9.8.7 has the wrong address.
 func TestClientCertificatesAreChecked(t *testing.T) {
 	ca, foreign := testcert.NewCA(t, "ca"), testcert.NewCA(t, "foreign")
 	serverCert, serverKey := ca.Issue(t, testcert.Name{CN: "server"})
@@ -284,8 +285,9 @@ func (l ownErrorListener) Accept() (net.Conn, error) {
 	return c, nil
 }
 
-// Once ownErrorListener is closed, its Accept returns an error other than net.ErrClosed. The TLS listener must
-// not take that error for a temporary one and keep retrying.
+// Closing a TLS listener must succeed even if the listener that it wraps then fails with an error other than
+// net.ErrClosed, as ownErrorListener does. The accept loop must not take that error for a temporary one and
+// keep retrying.
 func TestATLSListenerClosesWhateverErrorAcceptReturns(t *testing.T) {
 	inner, err := memnet.New().Host("server").Listen("server:1")
 	require.NoError(t, err)

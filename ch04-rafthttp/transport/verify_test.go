@@ -72,9 +72,9 @@ func (z zone) LookupAddr(ctx context.Context, addr string) ([]string, error) {
 	return z.LookupHost(ctx, addr)
 }
 
-// In each case, hosts lists the DNS names in a peer's certificate, and from is the address that the peer
-// connects from. The peer is accepted if one of the names resolves to that address, if the address resolves
-// to a matching name, or if the certificate names no hosts.
+// A peer is accepted if one of the DNS names in its certificate resolves to the address that it connects from,
+// if that address resolves to a matching name, or if the certificate names no hosts. Each case gives the
+// certificate's DNS names and then the peer's address.
 func TestAPeerConnectsFromAnAddressInItsCertificate(t *testing.T) {
 	// The resolver maps a name to its address, or an address to its name. Any other lookup hangs.
 	dns := zone{
@@ -132,8 +132,8 @@ func TestRegression_A5_ARevokedServerIsRefused(t *testing.T) {
 		"A5: a revoked server is refused")
 }
 
-// The server allows only the common name "member", so it rejects the certificate of "web". The counter named
-// rejected must go up by one.
+// When a server rejects a certificate, the metric that counts rejections must go up by one. Here the server
+// allows only the common name "member", and the client's is "web".
 func TestARejectedCertificateIsCounted(t *testing.T) {
 	ca := testcert.NewCA(t, "ca")
 	cert, key := ca.Issue(t, testcert.Name{CN: "web"})
@@ -167,9 +167,8 @@ func TestTLSBefore12IsRefused(t *testing.T) {
 	require.ErrorContains(t, err, "protocol version", "TLS 1.2 is the oldest")
 }
 
-// MinVersion and MaxVersion restrict the TLS versions that a server accepts, and 0 selects the default. In
-// each case, min and max are the settings of the server, and client is the only version that the client
-// offers.
+// MinVersion and MaxVersion restrict the TLS versions that a server accepts, and 0 selects the default. Each
+// case gives the server's minimum and maximum, and then the only version that the client offers.
 func TestTLSVersionsFollowTheSettings(t *testing.T) {
 	ca := testcert.NewCA(t, "ca")
 	cert, key := ca.Issue(t, testcert.Name{CN: "server"})
@@ -209,9 +208,9 @@ func TestNamesOfCipherSuites(t *testing.T) {
 	require.False(t, found)
 }
 
-// Monitoring tools search the logs for this text, so every check must use it. The first setting fails the
-// check of the common name, and the second that of the host name. The empty setting leaves only the check of
-// the address, which fails because the certificate is for 10.9.8.7 and the client connects from loopback.
+// Every check of a client's certificate must fail with etcd's error text, because monitoring tools search the
+// logs for it. The three settings make the common name, the host name and the address fail in turn. The
+// address is wrong because the certificate is for 10.9.8.7 and the client connects from loopback.
 func TestTheErrorForARefusedCertificateMatchesEtcds(t *testing.T) {
 	alice := tls.ConnectionState{PeerCertificates: []*x509.Certificate{{IPAddresses: []net.IP{net.IPv4(10, 9, 8, 7)}}}}
 	hello := &tls.ClientHelloInfo{Conn: fromLoopback{}}

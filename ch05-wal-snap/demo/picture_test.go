@@ -64,10 +64,12 @@ func TestDrawnVerdictsMatchVerifyAtEveryByte(t *testing.T) {
 	}
 }
 
-// The demo calls Save with one entry, then with 100 entries, and then with only a new commit index. A frame's
-// name says which step of which Save comes next. The three numbers are the offsets up to which the records are
-// buffered, written and synced. The log starts with 64 bytes, and the first two Saves end at 120 and 2544. The
-// record of the third stays in the buffer, because a commit index need not be synced.
+// The picture must show that Save first buffers its records, then writes them to the file, and then syncs
+// them. A Save that changes only the commit index needs no sync, so its record stays in the buffer.
+//
+// The demo saves one entry, then 100 entries, and then only a commit index. The log grows from 64 bytes to
+// 120, 2544 and 2568. A frame is named after the next step and the number of the Save. Its three offsets say
+// how far the log is buffered, written and synced.
 func TestRecordsAreBufferedThenWrittenThenSynced(t *testing.T) {
 	frames := statesOf[logFrame](t, playAppend)
 	for name, want := range map[string][3]int{
@@ -79,8 +81,8 @@ func TestRecordsAreBufferedThenWrittenThenSynced(t *testing.T) {
 	}
 }
 
-// Found lists what a restart might find after a power failure. It must have several outcomes exactly when the
-// frame shows a file in wal/ whose name or content has not been synced.
+// A frame must show several possible outcomes of a power failure exactly when it shows a file in wal/ whose
+// name or content has not been synced. The outcomes are in the field Found.
 func TestRestartIsUncertainOnlyWhenDrawnAsUnsynced(t *testing.T) {
 	frames := statesOf[directory](t, playCreate)
 	require.Len(t, frames["rename wal.tmp"].Found, 2) // Until the rename is synced, the log may or may not exist.
@@ -101,9 +103,9 @@ func TestThePurgeRemovesWhatIsDrawnWithoutALock(t *testing.T) {
 	}
 }
 
-// For each of three frames, the map gives the database files and the last index applied to each. The member's
-// own database is at index 4. The member saves a backup of it, receives the leader's database at index 9, and
-// finally installs that one.
+// Installing the leader's database (at index 9) replaces the member's own (at index 4), but leaves the
+// member's backup alone. For each of three frames, the map gives the database files and the last index applied
+// to each.
 func TestTheLeadersDatabaseReplacesDBAndNotTheBackup(t *testing.T) {
 	frames := statesOf[directory](t, playFiles)
 	for name, want := range map[string]map[string]int{

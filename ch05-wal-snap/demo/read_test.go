@@ -11,9 +11,9 @@ import (
 )
 
 // The lesson says that etcd repairs a log whose last entry is torn, and refuses a log with a changed byte. The
-// test gives Debian's etcd the two damaged logs that the lesson draws. In each frame, At is the offset of the
-// damage, and Read is the end of the intact records. A repair truncates the file at Read, and keeps the
-// original as a .broken file.
+// test gives Debian's etcd the two damaged logs that the lesson draws, in which the damage is at offset f.At.
+// A repair truncates the file after its last intact record (at offset f.Read), and keeps the original as a
+// .broken file.
 func TestRealEtcdJudgesTheLogsOfTheLessonAsWeDo(t *testing.T) {
 	testenv.Long(t)
 	frames := statesOf[logFrame](t, playRead)

@@ -93,6 +93,7 @@ func (d *disk) saveSnapshot(term, index uint64) {
 // released reports whether the newest snapshot recorded in the log is valid.
 func (d *disk) released() bool { return d.log.valid == d.log.recorded }
 
+// A restart finds the saved HardState and entries. If an index was saved twice, the later entry wins.
 func TestSaveThenLoad(t *testing.T) {
 	d := newDisk(t)
 	d.save(2, 2, 1, 2, 3) // Save term 2, commit index 2, and entries 1 to 3.
@@ -132,9 +133,10 @@ func TestRegression_S13_ASnapshotIsValidOnceItsIndexIsCommitted(t *testing.T) {
 	require.Len(t, d.restart().Entries, 1)
 }
 
-// The log records a snapshot at index 100, but the member stops before it saves the HardState that commits the
-// snapshot. Later the log grows past index 100. A restart must still ignore the snapshot, because reading from
-// index 100 would skip the first segment, which holds the snapshot's record.
+// A restart must ignore a snapshot whose save was interrupted, even after the commit index has passed it. Here
+// the log records a snapshot at index 100 in its first segment, and later grows to 150 entries. Starting from
+// that snapshot would fail, because the reader would begin in the segment that holds entry 100 and never find
+// the snapshot's record.
 func TestAnUncommittedSnapshotIsIgnoredOnceTheLogHasPassedIt(t *testing.T) {
 	disk := simdisk.New(1)
 	load := func() (*Log, Found) {
@@ -284,9 +286,9 @@ func TestLoadClosesWhatItOpened(t *testing.T) {
 	require.Zero(t, open.Load(), "load closes what it opened: nothing is open after a repair")
 }
 
-// The argument of load is the last index that the database has applied. That entry must have been synced, so a
-// log that lacks it is damaged. Load must refuse such a log and leave it unchanged, whether it looks complete
-// or torn (invariant D2 of Log).
+// An entry that the database has applied must have been synced, so a log that lacks it is damaged. Load must
+// refuse such a log and leave it unchanged, whether it looks complete or torn (invariant D2 of Log). The
+// numbers in the calls below are the last index that the database has applied.
 func TestTheDatabaseShowsThatEntriesAreMissing(t *testing.T) {
 	d := newDisk(t)
 	d.save(2, 1, 1) // Save term 2, commit index 1, and entry 1.

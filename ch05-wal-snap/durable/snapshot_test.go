@@ -181,8 +181,8 @@ func TestThePurgeRunsEveryThirtySeconds(t *testing.T) {
 	})
 }
 
-// Calling Save concurrently is a bug in the caller. It must panic even while the first call is waiting
-// for a slow disk.
+// Calling Save concurrently is a bug in the caller. It must panic even while the first call is waiting for a
+// slow disk. SaveSnapshotFile and Prepare, however, may run during a Save.
 func TestConcurrentSavesPanic(t *testing.T) {
 	disk := simdisk.New(1)
 	l, _, err := start(Config{Logger: quiet, FS: disk, Dir: "/member", SegmentBytes: 1 << 16})

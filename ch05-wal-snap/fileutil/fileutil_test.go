@@ -31,6 +31,8 @@ func ls(t *testing.T, dir string) string {
 	return strings.Join(names, " ")
 }
 
+// A lock excludes every other attempt to lock the file, even from the same process, until the handle that took
+// it is closed.
 func TestLockBelongsToTheOpenFile(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "f")
 	_, err := TryLockFile(path, os.O_RDWR, 0o600)
@@ -237,8 +239,8 @@ func (r racingFS) ReadDir(dir string) ([]os.DirEntry, error) {
 	return entries, os.Remove(filepath.Join(dir, entries[0].Name()))
 }
 
-// The file system racingFS removes 1.wal right after the purge has listed the directory. The purge must
-// continue and remove 2.wal, because it is told to keep only one file.
+// The purge must continue if a file vanishes after the directory has been listed. Here racingFS removes 1.wal
+// at that moment, and the purge must still remove 2.wal in order to keep only one file.
 func TestPurgeToleratesAFileThatHasVanished(t *testing.T) {
 	dir := t.TempDir()
 	for _, name := range []string{"1.wal", "2.wal", "3.wal"} {

@@ -129,8 +129,8 @@ func (p purged) TryLockFile(path string, flag int, perm os.FileMode) (fileutil.F
 	return f, err
 }
 
-// On the file system purged, a file is removed after HoldDB has opened it but before HoldDB gets its lock.
-// HoldDB must report the database as missing, although it got the lock.
+// If a purge removes a file after HoldDB has opened it but before HoldDB gets its lock, HoldDB must report the
+// database as missing. The test's file system makes that happen on every attempt to lock a file.
 func TestAFilePurgedWhileItIsLockedIsNotHeld(t *testing.T) {
 	s := NewOn(purged{fileutil.OS}, quiet, t.TempDir())
 	receive(t, s, 7)

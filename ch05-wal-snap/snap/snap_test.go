@@ -38,8 +38,8 @@ func saved(t *testing.T) (*Snapshotter, string) {
 	return s, dir
 }
 
-// The helper saved writes snapshots at indexes 10, 20 and 30 (0x1e), all of term 1. Load returns the newest, and
-// Read returns the one in the given file. No temporary file may remain.
+// Load returns the newest snapshot, and Read returns the one in the given file. Saving must leave no temporary
+// file behind. The directory holds snapshots at indexes 10, 20 and 30 (0x1e), all of term 1.
 func TestWhatWasSavedIsLoaded(t *testing.T) {
 	s, dir := saved(t)
 	got, err := s.Load()
@@ -63,8 +63,8 @@ func TestHigherTermIsNewer(t *testing.T) {
 	require.EqualValues(t, 25, got.Metadata.Index)
 }
 
-// The newest snapshot that saved writes is at index 30. Load must return it, although a directory is named like
-// a newer one.
+// Load must return the newest snapshot file, which is at index 30, although a directory is named like a newer
+// one.
 func TestADirectoryIsNotASnapshot(t *testing.T) {
 	s, dir := saved(t)
 	require.NoError(t, os.Mkdir(filepath.Join(dir, FileName(9, 99)), 0o700))
@@ -86,8 +86,9 @@ func TestEmptySnapshotsAndMissingDirectories(t *testing.T) {
 	require.ErrorContains(t, New(quiet, filepath.Join(dir, "none")).SaveSnap(at(1, 1)), FileName(1, 1))
 }
 
-// The directory holds snapshots at 10, 20 and 30, all of term 1. In each row, want is the index of the
-// snapshot that must be loaded, or 0 for none.
+// LoadNewestAvailable returns the newest snapshot whose index and term the log records. The directory holds
+// snapshots at 10, 20 and 30, all of term 1. Each row gives the log's records and the index of the snapshot
+// that must be loaded, or 0 for none.
 func TestOnlySnapshotsRecordedInTheLogAreLoaded(t *testing.T) {
 	s, _ := saved(t)
 	for _, row := range []struct {

@@ -246,7 +246,9 @@ func TestLogThatCannotBeOpenedAfterCreationIsSetAside(t *testing.T) {
 	require.Regexp(t, `^wal\.broken\.\d{8}\.\d{6}\.\d{6}$`, names[0].Name())
 }
 
-// A file must be synced before it is renamed, and its directory must be synced before the next write.
+// A file must be synced right before it is renamed, and its directory right afterward. A full segment must
+// likewise be synced right after it is truncated. The test also checks the exact order of the disk calls in
+// Create.
 func TestNamesAreSyncedBeforeAnythingDependsOnThem(t *testing.T) {
 	disk := steadyDisk()
 	runLog(disk)

@@ -88,9 +88,9 @@ func TestOpeningAtASnapshotReadsOnlyLaterSegments(t *testing.T) {
 	require.Equal(t, member, c.metadata)
 }
 
-// The log has six segments, which begin at indexes 0, 3, 5, 7, 9 and 11. The purge may remove only those that
-// ReleaseLockTo has unlocked (invariant 4 of WAL). The function left runs a purge and returns the remaining
-// segments.
+// The purge may remove only the segments that ReleaseLockTo has unlocked (invariant 4 of WAL). The log has six
+// segments, which begin at indexes 0, 3, 5, 7, 9 and 11. Each call of left() runs a purge and returns the
+// segments that remain.
 func TestPurgeRemovesOnlyReleasedSegments(t *testing.T) {
 	w := cutLog(t)
 	left := func() (all []segmentName) {

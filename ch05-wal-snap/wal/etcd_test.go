@@ -27,8 +27,8 @@ func etcdLog(t *testing.T) (dir string, recorded []byte) {
 	return dir, recorded
 }
 
-// The log was written by etcd 3.4.23, and the text file lists the metadata, state and entries that it holds. The
-// log also records two snapshots: the empty one that begins every log, and one that etcd took at index 11.
+// Reading a log that etcd 3.4.23 wrote must yield the metadata, state and entries listed in the text file. It
+// must also yield two snapshots: the empty one that begins every log, and one that etcd took at index 11.
 func TestEtcdsLogIsReadEntryByEntry(t *testing.T) {
 	dir, _ := etcdLog(t)
 	w, err := Open(quiet, dir, walpb.Snapshot{})

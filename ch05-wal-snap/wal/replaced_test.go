@@ -21,8 +21,8 @@ func TestEntriesReplacedByASnapshotDoNotReturn(t *testing.T) {
 		return ents
 	}
 
-	// Each row saves its records in order, and then reads the log from the snapshot at5. The HardState named
-	// covered commits index 5, which makes that snapshot valid.
+	// Each row saves its records in order, and then reads the log from the snapshot at index 5. That snapshot
+	// becomes valid with the HardState below, whose commit index is 5.
 	at5 := walpb.Snapshot{Index: 5, Term: 3}
 	covered := state(3, 0, 5)
 	for _, row := range []struct {

@@ -62,6 +62,8 @@ func TestLaterTermOverwrites(t *testing.T) {
 	require.Equal(t, []raftpb.Entry{entry(1, 1), entry(2, 2), entry(3, 2)}, c.ents)
 }
 
+// Create refuses a directory that holds a log or unrelated files. It accepts one that holds only lost+found, as
+// a newly made file system does.
 func TestCreateRefusesToOverwrite(t *testing.T) {
 	t.Run("a log", func(t *testing.T) {
 		w := newLog(t, 4096)
@@ -182,9 +184,10 @@ func TestOpenWaitsForALockHeldByAChildProcess(t *testing.T) {
 	require.NoError(t, again.Close())
 }
 
-// A member records a snapshot at index 20, but stops before it saves the HardState that commits it. After a
-// restart, it saves entries 1 to 30 instead. Reading from index 20 would now skip the first segment, which holds
-// the snapshot's record, so ValidSnapshotEntries must list only the empty snapshot.
+// ValidSnapshotEntries must not list a snapshot from which the log cannot be read. A member records a snapshot
+// at index 20 in its first segment, but stops before committing it. After a restart, it commits entries 1 to 30,
+// which fill several segments. Reading from index 20 now starts in a later segment and misses the snapshot's
+// record, so only the empty snapshot may be listed.
 func TestAnUncommittedSnapshotIsNotOfferedOnceTheLogHasPassedIt(t *testing.T) {
 	w := newLog(t, 4096)
 	require.NoError(t, w.SaveSnapshot(walpb.Snapshot{Index: 20, Term: 1}))
@@ -223,7 +226,8 @@ func (g *growing) ReadAt(b []byte, off int64) (int, error) {
 }
 
 // A reader that races with the log's writer may see zeros in place of one record, but see the records after it.
-// The type growing shows such a hole on the first read only. The decoder must read again and find every record.
+// The decoder must then read again and find every record. The fake file g shows such a hole on the first read
+// only.
 func TestAGrowingLogIsNotReportedAsDamaged(t *testing.T) {
 	dir := smallLog(t, 5)
 	records := locate(t, dir)

@@ -337,8 +337,8 @@ func TestMovingTheMemoryMap(t *testing.T) {
 	require.NoError(t, b.Close())
 }
 
-// The result of maxGrowth decides whether readers may stay open during a commit. If it were too low,
-// the commit would wait for them forever.
+// A commit must never grow the file by more than maxGrowth predicts. If the prediction were too low, the file
+// could outgrow its memory map while readers are still open, and the commit would wait for them forever.
 func TestMaxGrowthIsAnUpperBound(t *testing.T) {
 	// maxGrowth adds this fixed margin, which the test subtracts because it would hide a wrong estimate.
 	const slack = 64 << 20
@@ -359,9 +359,10 @@ func TestMaxGrowthIsAnUpperBound(t *testing.T) {
 	}
 }
 
-// As long as the file is below the quota, no commit has to wait for readers. A quota of 0 or less means none.
-// The test pretends that the file has reached the quota, or 2 GiB if that is more. Committing 100 changes of 1
-// MiB in total must then not move the memory map, which would have to wait for readers.
+// MmapSizeFor must reserve enough address space that a commit within the quota never moves the memory map,
+// because moving it means waiting for readers. The test pretends that the file has reached the quota, or 2 GiB
+// if that is more, and asks about a commit of 100 changes that total 1 MiB. A quota of 0 or less means that
+// there is no quota.
 func TestAddressSpaceSufficesForTheQuota(t *testing.T) {
 	for _, quota := range []int64{-1, 0, 10 << 20, 2 << 30, 8 << 30, 100 << 30} {
 		b := openTest(t, Config{Path: filepath.Join(t.TempDir(), "db"), MmapSize: MmapSizeFor(quota)})

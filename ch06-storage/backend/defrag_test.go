@@ -152,7 +152,7 @@ func TestDefragFinishesDespiteAFastWriter(t *testing.T) {
 			}
 		}
 		write(3)
-		b.defragSteps(t, 1) // This step only creates the copy. Each of the next three copies one pair.
+		b.defragSteps(t, 1) // This step only creates the copy. The next three steps copy one pair each.
 		for range 3 {
 			write(c.pairs)
 			b.defragSteps(t, 1)
@@ -178,9 +178,9 @@ func TestLargeValuesLeaveFewHolesInTheCopy(t *testing.T) {
 	require.InEpsilon(t, 200*len(value), b.Size(), 0.1)
 }
 
-// A sync may take 10 ms, so the copy is synced only after its last chunk, or when writers are active and
-// busySyncBytes are unsynced. Here each step copies half that amount, and a writer is active in steps 5 to 8.
-// The syncs are therefore at steps 5 and 7, and at the last step.
+// Syncs are slow, so a defragmentation syncs its copy in only two cases: after the last chunk, and when a writer
+// is active while the unsynced data has reached busySyncBytes. Here each step copies half that amount, and a
+// writer is active in steps 5 to 8. Step 5 syncs what has piled up so far, and step 7 reaches the limit again.
 func TestTheCopyIsSyncedOnlyForWritersAndAtTheEnd(t *testing.T) {
 	b := newTestBackend(t)
 	const steps = 12

@@ -52,7 +52,7 @@ func TestFullDiskCrashesTheProcess(t *testing.T) {
 	require.Contains(t, stderr.String(), "file too large")
 	require.Contains(t, stderr.String(), "free some space or repair the disk and restart")
 
-	// The method check compares the file with the log, and returns the index of the last applied entry.
+	// run.check compares the file with the log, and returns the index of the last applied entry.
 	index := run.check(path)
 	require.Less(t, index, uint64(crashEntries))
 	require.Positive(t, index)

@@ -57,8 +57,8 @@ func grown(t *testing.T, withFreelist bool) (path string) {
 	return path
 }
 
-// OpenFile accepts and describes an intact file, whether or not the file stores its freelist. The helper grown
-// writes 153 keys to a file with pages of 1,024 bytes, and deletes 40 of them.
+// OpenFile accepts and describes an intact file, whether or not the file stores its freelist. The test's file
+// has pages of 1,024 bytes. It was given 153 keys, of which 40 were deleted.
 func TestUndamagedFilesPass(t *testing.T) {
 	for _, withFreelist := range []bool{true, false} {
 		f, err := OpenFile(grown(t, withFreelist), 0)
@@ -67,7 +67,7 @@ func TestUndamagedFilesPass(t *testing.T) {
 		require.Equal(t, withFreelist, info.Freelist)
 		require.Equal(t, 1024, info.PageSize)
 
-		// A new bbolt file is at transaction 1, and grown commits three more.
+		// A new bbolt file is at transaction 1, and filling this one took three more.
 		require.EqualValues(t, 4, info.Tx)
 		require.Less(t, info.InUse, info.Pages, "deleting has left free pages")
 		require.Greater(t, info.InUse, uint64(20))

@@ -41,9 +41,8 @@ func TestPowerCutsWithinACommit(t *testing.T) {
 	s.close()
 	require.Greater(t, len(cuts), 10)
 	for i, cut := range cuts {
-		// The function describeImage opens a file and lists its pairs. The method some returns the file with the
-		// old meta page and only some of the new pages, and tornMeta returns it with all new pages but half of
-		// the new meta.
+		// describeImage opens a file and lists its pairs. cut.some returns the file with the old meta page and a
+		// random subset of the new pages. cut.tornMeta returns it with all new pages but half of the new meta page.
 		old := describeImage(t, cut.before)
 		for range 3 {
 			require.Equal(t, old, describeImage(t, cut.some(random)), "commit %d: some of its pages", i)

@@ -28,15 +28,14 @@ func framesOf[State any](t *testing.T, play func(lang.Story) error) (map[string]
 	return states, strings.Join(strings.Fields(out.String()), " ") + " "
 }
 
-// In every frame, each record that a reader gets is drawn either in the buffer or in the file, but not in both.
-// One of its two labels is therefore empty, and concatenating them gives the label that the reader gets. The
-// scene must also print those records.
+// In every frame, each record that a reader gets must be drawn either in the buffer or in the file, but not in
+// both. The scene must also print those records.
 func TestTheBatchPictureHasEachRecordInOnePlace(t *testing.T) {
 	frames, printed := framesOf[batchFrame](t, playBackend)
 	for name, f := range frames {
 		require.Equal(t, f.Batch.Records, f.Buffer, "%s: the buffer has the changes of the batch", name)
 		for rev, text := range f.Read {
-			require.Equal(t, text, f.Buffer[rev]+f.File.Records[rev], name)
+			require.Equal(t, text, f.Buffer[rev]+f.File.Records[rev], name) // One of the two strings is empty.
 		}
 		require.Contains(t, printed, ": "+strings.Join(slices.Sorted(maps.Values(f.Read)), " ")+" ", name)
 	}

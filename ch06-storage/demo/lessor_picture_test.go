@@ -12,9 +12,9 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// The scene prints one line for each frame, with the current time and the lease's expiry on the members S1 and
-// S2. The test rebuilds those three columns from the frame. A member without the lease prints "gone", and one
-// that is not the primary prints "never", because only the primary expires leases.
+// Each frame must agree with its printed line on the current time, on the lease's expiry at the members S1 and
+// S2, and on whether a renewal was refused. A member without the lease prints "gone". One that is not the
+// primary prints "never", because only the primary expires leases.
 func TestTheExpiriesDrawnAreThosePrinted(t *testing.T) {
 	var out strings.Builder
 	var picture lang.Picture

@@ -36,8 +36,8 @@ func requireInvariants(t require.TestingT, n *node[int]) {
 
 func sign(i int) int { return min(max(i, -1), 1) }
 
-// TestTreeDocExample checks the example in the comment on type Tree. The two digits of each interval are its
-// beginning and its end, so "29" means [2, 9).
+// AppendContaining returns the values of the intervals that contain a key, as in the example in the comment on
+// type Tree. The two digits of each interval are its beginning and its end, so "29" means [2, 9).
 func TestTreeDocExample(t *testing.T) {
 	var tree Tree[string]
 	for name, ends := range map[string]string{
@@ -50,9 +50,9 @@ func TestTreeDocExample(t *testing.T) {
 	require.Empty(t, tree.AppendContaining(nil, []byte("9")))
 }
 
-// The intervals are a = [1, 2), b = [2, 3), c = [3, 4) and so on. The root is d, its left child is b, and c is
-// below b. The test makes c endless without telling its ancestors. The searches for 5 and 9 would therefore
-// find c if they entered the subtree of b, which they should skip.
+// A search must skip a subtree whose intervals all end before the key. To detect a visit, the test makes the
+// interval "c" endless without updating its ancestors. The searches for 5 and 9 would then find "c" if they
+// entered the subtree of its parent, "b". The intervals start out as "a" = [1, 2), "b" = [2, 3) and so on.
 func TestASearchSkipsSubtreesThatEndBeforeTheKey(t *testing.T) {
 	var tree Tree[string]
 	for i, name := range []string{"a", "b", "c", "d", "e", "f", "g"} {

@@ -25,8 +25,8 @@ func grantMany(t *testing.T, c *core, n int, ttl int64) {
 
 func after(d time.Duration) time.Time { return start.Add(d) }
 
-// The lessor does not revoke an expired lease itself, but offers it to the server for revocation. The method
-// expired returns the offers that are due, up to a limit, which is 10 here.
+// The lessor does not revoke an expired lease itself, but offers it to the server for revocation. The call
+// c.expired(now, 10) returns up to 10 offers that are due.
 func TestALeaseIsOfferedAtItsExpiryAndNotBefore(t *testing.T) {
 	c := primaryWith(t, 1, 10) // Lease 1 has a TTL of 10 s.
 	require.Empty(t, c.expired(after(10*time.Second-1), 10))
@@ -35,9 +35,8 @@ func TestALeaseIsOfferedAtItsExpiryAndNotBefore(t *testing.T) {
 	require.Equal(t, []ID{1}, ids(c.expired(after(10*time.Second), 10)))
 }
 
-// Leases 1 and 2 both have a TTL of 10 s. Lease 1 is renewed at 9 s, so it expires at 19 s, and at 18 s only
-// lease 2 has expired. The method expired returns the leases that are due to be offered for revocation, at
-// most 10 here.
+// A renewal restarts a lease's TTL. Leases 1 and 2 both have a TTL of 10 s, and lease 1 is renewed at 9 s. At 18
+// s only lease 2 is offered for revocation, and lease 1 follows at 19 s.
 func TestARenewalMovesTheExpiry(t *testing.T) {
 	c := primaryWith(t, 2, 10)
 	ttl, err := c.renew(1, after(9*time.Second), false)
@@ -58,8 +57,8 @@ func TestAnOfferIsRepeatedEvery3Seconds(t *testing.T) {
 	require.Empty(t, c.expired(after(time.Hour), 10))
 }
 
-// Each call to expired may offer two leases for revocation. A lease that has been offered is due again 3 s
-// later, so it moves behind the leases that have not been offered yet.
+// Expired leases are offered for revocation in the order in which they are due, here two at a time. A lease that
+// has been offered is due again 3 s later, so it moves behind the leases that have not been offered yet.
 func TestLeasesAreOfferedInTheOrderOfTheirExpiry(t *testing.T) {
 	c := primaryWith(t, 5, 10) // Leases 1 to 5 all expire at 10 s.
 	require.Equal(t, []ID{1, 2}, ids(c.expired(after(10*time.Second), 2)))
@@ -182,12 +181,13 @@ func withInterval(t *testing.T, ttl int64) *core {
 	return c
 }
 
-// A checkpoint records how long a lease has left, so that the next primary does not restart its whole TTL. For
-// example, checkpoint{1, 500} says that lease 1 has 500 seconds left. Recording 0 clears the checkpoint.
+// The primary regularly records how long each lease has left, so that the next primary does not restart the
+// whole TTL. For example, checkpoint{1, 500} says that lease 1 has 500 seconds left. Recording 0 clears the
+// checkpoint.
 //
-// The helper withInterval returns a primary that takes a checkpoint every five minutes and has one lease with
-// the given TTL. The helper due returns the checkpoints that are due, and applies them with setRemaining. The
-// last argument of renew says whether the caller has just cleared the checkpoint.
+// withInterval(t, 800) returns a primary that has one lease of 800 s and takes a checkpoint every five minutes.
+// due(t, c, now) applies and returns the checkpoints that are due. The last argument of c.renew says whether the
+// caller has just cleared the checkpoint.
 func TestCheckpoints(t *testing.T) {
 	t.Run("every 5 minutes, until less than that is left", func(t *testing.T) {
 		c := withInterval(t, 800)
@@ -252,11 +252,12 @@ func TestCheckpoints(t *testing.T) {
 	})
 }
 
-// Each case has one lease of 800 s. Its first checkpoint is due after five minutes, and says that 500 s are
-// left. Calling promote again stands for the election of the next primary.
+// A new primary continues a lease from its last applied checkpoint, and must clear that checkpoint before it
+// renews the lease. Until then, a renewal fails with errCheckpointed.
 //
-// The helper due returns the checkpoints that are due, and applies them. A renewal fails with errCheckpointed
-// if the lease has a checkpoint that must be cleared first.
+// Each case has one lease of 800 s, whose first checkpoint, after five minutes, says that 500 s are left.
+// Calling c.promote stands for the election of the next primary, and due(t, c, now) applies and returns the
+// checkpoints that are due.
 func TestCheckpointsAndTheNextPrimary(t *testing.T) {
 	t.Run("the next primary continues from it, and clears it", func(t *testing.T) {
 		c := withInterval(t, 800)
@@ -320,7 +321,8 @@ func TestMinTTL(t *testing.T) {
 	}
 }
 
-// TestQueue adds, moves and removes leases, and checks which one is first after each step.
+// As leases are added, moved and removed, the first one in the queue is always the one with the earliest time.
+// If times are equal, the smaller ID comes first.
 func TestQueue(t *testing.T) {
 	q := &queue{of: func(l *lease) *timer { return &l.offer }}
 	a, b, c := &lease{id: 1}, &lease{id: 2}, &lease{id: 3}

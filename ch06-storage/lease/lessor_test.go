@@ -30,6 +30,8 @@ func inBubble(t *testing.T, cfg Config, test func(t *testing.T, m *member)) {
 	})
 }
 
+// A lease lives for its TTL after the last renewal, and is then offered to the server for revocation. Revoking
+// it deletes its keys and its record.
 func TestGrantRenewExpireRevoke(t *testing.T) {
 	inBubble(t, Config{}, func(t *testing.T, m *member) {
 		granted, err := m.Grant(7, 10)
@@ -321,9 +323,10 @@ func TestTheServerSetsTheConsistentIndexWithTheRecord(t *testing.T) {
 	})
 }
 
-// After five minutes, the lease of 1,000 s gets a checkpoint of 700 s, and the shorter lease gets none. A
-// renewal clears the checkpoint. The lease's record, shown in hexadecimal, ends with the checkpoint (18bc05)
-// only if CheckpointPersist is set.
+// After five minutes, the primary proposes a checkpoint for each lease that still has time left, and a renewal
+// clears that checkpoint. Here the lease of 1,000 s gets a checkpoint of 700 s, and the lease of 300 s gets
+// none. The lease's record, shown in hexadecimal, ends with the checkpoint (18bc05) only if CheckpointPersist is
+// set.
 func TestCheckpointsAreProposedAndCleared(t *testing.T) {
 	for _, persist := range []bool{false, true} {
 		inBubble(t, Config{CheckpointPersist: persist}, func(t *testing.T, m *member) {
@@ -435,7 +438,8 @@ func value(t *testing.T, c prometheus.Counter) float64 {
 	return m.GetCounter().GetValue()
 }
 
-// Of each pair of calls, the first succeeds and the second fails. Only the successful calls are counted.
+// The metrics count only the grants, renewals and revocations that succeed. The test makes each kind of call
+// twice, and the second call fails.
 func TestMetrics(t *testing.T) {
 	inBubble(t, Config{}, func(t *testing.T, m *member) {
 		granted, revoked, renewed := value(t, grantedTotal), value(t, revokedTotal), value(t, renewedTotal)

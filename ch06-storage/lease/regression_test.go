@@ -186,7 +186,7 @@ func (cl *cluster) live(ttl int64, every time.Duration) (life time.Duration, cha
 // changes. ε is the most that one change can add: the time since the last checkpoint, the extension,
 // one tick and a second for rounding.
 //
-// The method live grants a lease and changes the leader at the given interval until the lease expires, or for
+// cl.live grants a lease and changes the leader at the given interval until the lease expires, or for
 // at most 1,000 hours. Each change restarts all members, so a checkpoint that is not persisted is lost.
 func TestRegression_L3_LeaderChangesDoNotKeepALeaseAlive(t *testing.T) {
 	const ttl = 3600

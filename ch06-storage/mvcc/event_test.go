@@ -58,10 +58,11 @@ func requireEncodes(t require.TestingT, want *mvccpb.Event, got Event) {
 	require.True(t, want.EqualVT(decoded))
 }
 
-// TestEventDocExample checks the example in the comment on type Event. In protobuf, each field begins with a
-// tag byte. An event has the tags 08 (type), 12 (kv) and 1a (prev_kv). A key-value has 0a (key), 10 (create
-// revision), 18 (mod revision), 20 (version) and 2a (value). The tag of a message or a string is followed by
-// its length.
+// A put, a deletion, and a deletion with a prev_kv must encode to the bytes in the comment on type Event.
+//
+// In protobuf, each field begins with a tag byte. An event has the tags 08 (type), 12 (kv) and 1a (prev_kv). A
+// key-value has 0a (key), 10 (create revision), 18 (mod revision), 20 (version) and 2a (value). The tag of a
+// message or a string is followed by its length.
 func TestEventDocExample(t *testing.T) {
 	put := encodePut(Revision{Main: 2}, generation{2, 1}, []byte("k"), []byte("v"), 0)
 	require.Equal(t, "\x12\x0c\x0a\x01k\x10\x02\x18\x02\x20\x01\x2a\x01v", string(put.event))

@@ -92,8 +92,8 @@ func TestFilesFromEtcd34(t *testing.T) {
 	}
 }
 
-// The file holds the history that testdata/record.sh wrote. "8.1 d=1" is a put at revision 8, sub revision 1,
-// and † marks a deletion. The method get returns "-" for a key that does not exist at the given revision.
+// The store must find the history that testdata/record.sh wrote with etcd 3.4. "8.1 d=1" is a put at revision 8,
+// sub revision 1, and † marks a deletion. m.get returns "-" for a key that does not exist at the given revision.
 func TestFileFromEtcd34ReadsAsItWasWritten(t *testing.T) {
 	m := startMember(t, recordedFile(t, "history"), Config{})
 	defer m.stop()

@@ -34,8 +34,8 @@ func show(revs []Revision) string {
 	return strings.Join(texts, " ")
 }
 
-// The test checks the history in the comment on type keyIndex, where † marks a deletion. The map gives the
-// change that a read at each revision finds, or "" if the key does not exist then.
+// A deletion, marked †, ends a generation of a key. A read finds the newest put at or before its revision, or
+// nothing ("") if the key does not exist then. The history is the one in the comment on type keyIndex.
 func TestWorkedExample(t *testing.T) {
 	x := example(t)
 	ki := x.historyOf([]byte("k"))
@@ -57,9 +57,9 @@ func TestWorkedExample(t *testing.T) {
 	}
 }
 
-// The history of the key is 2.0 4.0 5.0† 8.0 9.0† 9.1 11.0†, where † marks a deletion. Each case compacts it
-// at one revision, and lists the changes that must be left. A put stays if a read at that revision or later
-// returns it. A deletion at the compact revision stays because a watch from there must see it.
+// A compaction keeps each put that a read at the compact revision or later can return. It also keeps a deletion
+// at the compact revision, because a watch from there must see it. Each case compacts the history 2.0 4.0 5.0†
+// 8.0 9.0† 9.1 11.0†, where † marks a deletion, and lists the changes that must be left.
 func TestWorkedExampleCompacted(t *testing.T) {
 	for _, c := range []struct {
 		at   int64
@@ -103,9 +103,9 @@ func compactIndex(x *treeIndex, compactRev int64) {
 	}
 }
 
-// The methods put and tombstone return the key's previous generation (its create revision and version), which
-// undo needs in order to restore it. The method open returns the current generation. The last argument of put
-// says whether the key has a lease.
+// Undoing a put or a deletion restores the key's history and its generation (its create revision and version).
+// x.put and x.tombstone return the previous generation for x.undo to restore, and open() returns the current
+// one. The last argument of x.put says whether the key has a lease.
 func TestUndoRevertsTheNewestChange(t *testing.T) {
 	x := newTreeIndex()
 	key := []byte("k")

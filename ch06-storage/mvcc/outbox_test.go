@@ -23,9 +23,9 @@ func isReady(o *outbox) bool {
 	}
 }
 
-// Three responses that are added between hold and release cause one signal, and are taken in order. Calling
-// isReady consumes the signal. No follow-up is needed, because no response was refused and none ends a
-// watcher.
+// Responses that are added together, between o.hold and o.release, cause one signal and are taken in order.
+// Calling isReady consumes the signal. The stream needs no follow-up work, because it has no refused watcher to
+// resume and no ended watcher to remove.
 func TestOutboxKeepsOrderAndSignalsOnce(t *testing.T) {
 	o := newOutbox(outboxBytes)
 	require.False(t, isReady(o))
@@ -43,9 +43,9 @@ func TestOutboxKeepsOrderAndSignalsOnce(t *testing.T) {
 	require.Nil(t, got)
 }
 
-// The outbox holds 1,000 bytes, but accepts a response of any size while it is empty. Each response costs
-// responseBytes in addition to its events, so two responses with 500 bytes of events do not fit together.
-// After a refusal, take asks for a follow-up, so that the stream resumes the refused watcher.
+// An outbox refuses a response that would exceed its limit, unless it is empty. After a refusal, o.take tells
+// the stream to follow up by resuming the refused watcher. Each response costs responseBytes in addition to its
+// events, so two responses with 500 bytes of events do not fit in 1,000 bytes.
 func TestOutboxRefusesWhatDoesNotFit(t *testing.T) {
 	o := newOutbox(1000)
 	require.True(t, offerTo(o, WatchResponse{Events: eventsOfSize(5000)}), "a single response always fits")
@@ -66,8 +66,8 @@ func TestSharedEventsCountOnce(t *testing.T) {
 	require.False(t, offerTo(o, WatchResponse{Events: shared}))
 }
 
-// The method drop removes the responses of one watcher and keeps the others. The gauge of pending events must
-// follow every change, whether responses are dropped, taken, or discarded by close.
+// Dropping a watcher removes its responses and keeps the others. The gauge of pending events must follow every
+// change, whether responses are dropped, taken, or discarded by o.close.
 func TestOutboxDropsAWatcher(t *testing.T) {
 	pending := pendingEvents.Load()
 	o := newOutbox(outboxBytes)

@@ -157,8 +157,8 @@ func TestRegression_S7_TombstoneAtTheCompactRevisionStays(t *testing.T) {
 }
 
 // After a compaction at the revision that deleted a key, the first remaining record of that key is its
-// tombstone. A restart must still rebuild the same index. The method get reads the current revision if it is
-// given 0, and returns "-" for a missing key.
+// tombstone. A restart must still rebuild the same index. The call get(key, 0) reads the current revision, and
+// returns "-" for a missing key.
 func TestRegression_S8_TombstoneFirstIsRestored(t *testing.T) {
 	m := newMember(t)
 	m.put("a", "x")

@@ -42,9 +42,9 @@ func TestEmptyStore(t *testing.T) {
 		"an empty store should hash only the bucket name, \"key\"")
 }
 
-// A transaction puts b with lease 7 and deletes a, both at revision 3. DeleteRange returns the number of
-// deleted keys and the revision. Others see the changes only after End, and a reader that began earlier never
-// does. The method get reads the current revision if it is given 0, and returns "-" for a missing key.
+// A transaction sees its own changes immediately. Others see them only after End, and a reader that began
+// earlier never does. DeleteRange returns the number of deleted keys and the revision. m.get(key, 0) reads the
+// current revision, and returns "-" for a missing key.
 func TestOnlyTheTransactionSeesItsChanges(t *testing.T) {
 	m := newMember(t)
 	m.put("a", "1")
@@ -53,7 +53,7 @@ func TestOnlyTheTransactionSeesItsChanges(t *testing.T) {
 
 	txn := m.Write()
 	require.EqualValues(t, 2, txn.Rev(), "before its first change, a transaction is at the revision where it began")
-	require.EqualValues(t, 3, txn.Put([]byte("b"), []byte("1"), 7))
+	require.EqualValues(t, 3, txn.Put([]byte("b"), []byte("1"), 7)) // The key gets lease 7.
 	require.EqualValues(t, 3, txn.Rev())
 	n, rev := txn.DeleteRange(interval.Point([]byte("a")))
 	require.Equal(t, []int64{1, 3}, []int64{n, rev})

@@ -14,9 +14,10 @@ import (
 	"pgregory.net/rapid"
 )
 
-// The test builds the block shown in the comment on type block. A block concatenates its sorted keys in names,
-// and stores the offset at which each key ends. It also stores the number of live keys and its newest
-// revision. A † marks a deletion, and the false passed to put means that the key has no lease.
+// A block stores its sorted keys back to back (b.names), with the offset at which each one ends (b.ends). It
+// also stores its newest revision and its number of live keys, so that it can often count them without looking
+// at each. This is the example in the comment on type block. A † marks a deletion, and the false passed to x.put
+// means that the key has no lease.
 func TestWorkedExampleOfABlock(t *testing.T) {
 	x := newTreeIndex()
 	x.put([]byte("banana"), Revision{Main: 2}, false)
@@ -44,7 +45,7 @@ func TestWorkedExampleOfABlock(t *testing.T) {
 		"counting part of a block should examine each key in that part")
 }
 
-// The size of keyIndex matters, because with a million keys every byte costs a megabyte. The past field must
+// The size of keyIndex matters, because with a million keys every byte costs a megabyte. The field ki.past must
 // therefore stay nil, unless it has to hold older revisions or the key's create revision and version.
 func TestAKeyPutOnceIsSmall(t *testing.T) {
 	require.LessOrEqual(t, unsafe.Sizeof(keyIndex{}), uintptr(24))
@@ -55,8 +56,8 @@ func TestAKeyPutOnceIsSmall(t *testing.T) {
 	ki.undo(generation{created: 7, ver: 1})
 	require.Nil(t, ki.past, "undoing the second put should free the history again")
 
-	// A compaction forgets revision 7. Only past can now record that the key was created at 7 and has version
-	// 2.
+	// A compaction forgets revision 7. Now ki.past is needed to record that the key was created at 7 and
+	// has version 2.
 	ki.put(Revision{Main: 9})
 	ki.forget(Revision{Main: 7})
 	require.Equal(t, generation{7, 2}, ki.open(), "the generation should survive although its first revision is gone")
@@ -77,7 +78,7 @@ func TestRecordsThatMayHaveALeaseAreRead(t *testing.T) {
 		return places
 	}
 
-	// The keys fill two blocks, and only h has a lease. The function read returns the positions of the keys
+	// The keys fill two blocks, and only h has a lease. Calling read() gives the positions of the keys
 	// whose records have to be read.
 	for i, key := range []string{"a", "b", "c", "d", "e", "f", "g", "h"} {
 		x.put([]byte(key), Revision{Main: int64(i) + 2}, key == "h")

@@ -184,9 +184,10 @@ func TestRegression_W4_TheIDOfAnEndedWatcherStaysInUse(t *testing.T) {
 	a.requireGuarantees(true)
 }
 
-// The store is restored while it has watchers of every kind: synced, unsynced, a victim, two that start in the
-// future, and one that needs a revision that the snapshot has compacted. A victim is a watcher that has been
-// set aside because its stream is full. The stream named narrow holds only one response at a time.
+// After a restore, every watcher must continue without a gap or a repeated event, unless the snapshot has
+// compacted a revision that it needs. The test has one such watcher, a synced one, an unsynced one, two that
+// start in the future, and a victim. A victim is a watcher that has been set aside because its stream is full.
+// The stream named narrow holds only one response at a time.
 func TestRegression_W5_RestoreWithWatchersInEveryState(t *testing.T) {
 	s := newWatched(t)
 	for range 4 {
@@ -283,9 +284,10 @@ func TestRegression_W6_NoEventComesTwice(t *testing.T) {
 	}
 }
 
-// The store is at revision 5 and compacted at 3. The test starts a watch at each boundary, and then writes
-// revision 6. In each case, want lists the revisions of the expected events, and -3 stands for the response
-// that reports the compaction. A negative start revision is refused immediately.
+// A watch gets every event from its start revision on, unless that revision is below the compact revision. A
+// negative start revision is refused immediately. The store is at revision 5 and compacted at 3 when the watches
+// start, and then writes revision 6. Each case lists the revisions of the expected events, and -3 stands for the
+// response that reports the compaction.
 func TestRegression_W7_ExtremeRevisions(t *testing.T) {
 	before := watchGauges()
 	s := newWatched(t)
@@ -327,8 +329,8 @@ func TestRegression_W7_ExtremeRevisions(t *testing.T) {
 	require.Equal(t, before, watchGauges())
 }
 
-// The store assigns watch IDs from 0 upward, and skips those in use. A client may choose any free ID except
-// -1. Calls for an unknown watcher, or on a closed stream, fail or do nothing.
+// The store assigns watch IDs from 0 upward, and skips those in use. A client may choose any free ID except -1.
+// A watch on an empty range is refused. Calls for an unknown watcher, or on a closed stream, fail or do nothing.
 func TestRegression_W7_IDs(t *testing.T) {
 	s := newWatched(t)
 	a := s.stream()

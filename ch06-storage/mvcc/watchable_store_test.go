@@ -244,9 +244,9 @@ func TestAWatcherWithASmallLagIsServedUnderTheLock(t *testing.T) {
 	a.requireGuarantees(true)
 }
 
-// The limits make each round of the sync loop read a single revision. Reading revision 2 advances the watcher
-// that starts there, but must not move the watcher that starts at 9. The field minRev is the next revision
-// that a watcher needs.
+// A round of the sync loop advances a watcher only if it has read a revision that the watcher needs. Here a
+// round reads only revision 2, so the watcher that starts there advances, and the one that starts at 9 does not
+// move. The field minRev is the next revision that a watcher needs.
 func TestAChunkServesAllWatchersInItsRange(t *testing.T) {
 	s := newWatched(t)
 	s.limits.far, s.limits.near = chunkLimit{bytes: 1}, chunkLimit{bytes: 1}
@@ -502,8 +502,8 @@ func TestTheMemoryOfAStreamIsBounded(t *testing.T) {
 	require.Less(t, held, outboxBytes+2*len(large), "a receiver that takes nothing uses no more than the limit of a stream")
 }
 
-// A read that began before Restore keeps using the old backend, and closing that backend waits for the
-// read to end.
+// A read that began before Restore keeps using the old backend, even while that backend is being closed. The
+// read is pinned, which means that it holds a backend transaction, and Close has to wait for such transactions.
 func TestAReadContinuesAfterARestore(t *testing.T) {
 	s := newWatched(t)
 	s.put("a", "1")

@@ -24,7 +24,8 @@ func TestStatusCodesMatchEtcd(t *testing.T) {
 	require.Len(t, codes, 32)
 }
 
-// An error's JSON is the body of the HTTP response. An empty cause is omitted.
+// An error's JSON is the body of the HTTP response. An empty cause is omitted. The test also checks the error's
+// text, and that IsKeyNotFound recognizes a wrapped error.
 func TestAnErrorEncodesAsItsResponse(t *testing.T) {
 	body, err := json.Marshal(NewError(EcodeNotFile, "", 7))
 	require.NoError(t, err)

@@ -46,9 +46,9 @@ func expiredPaths(s *store) (paths []string) {
 	return paths
 }
 
-// Nodes expire in order of their expiry times, and in order of their paths if the times are equal. A directory and
-// everything in it expire in a single event. Times are in seconds after morning, and expiredPaths lists every
-// expiry so far.
+// Nodes expire in order of their expiry times, and in order of their paths if the times are equal. A directory
+// and everything in it expire in a single event. Times are in seconds since the start of the test's clock, and
+// expiredPaths lists every expiry so far.
 func TestNodesExpireInTheOrderOfTheirTimes(t *testing.T) {
 	s := newStore(func() time.Time { return morning }, "/1")
 	for _, n := range []struct {

@@ -58,9 +58,8 @@ func TestAnEmptyStoreSavesItsNamespaces(t *testing.T) {
 	require.Equal(t, 1000, strings.Count(string(saved), "null"))
 }
 
-// TestDamagedStateIsRefused recovers from states with which a later operation would fail. Each is refused with
-// a reason, and the store does not change. Each case makes its state by replacing old with new in a real
-// snapshot.
+// Recovery refuses a state with which a later operation would fail. It gives a reason, and leaves the store
+// unchanged. Each case damages a real snapshot by replacing the text d.old with the text d.new.
 func TestDamagedStateIsRefused(t *testing.T) {
 	saved, err := os.ReadFile("testdata/members.json")
 	require.NoError(t, err)

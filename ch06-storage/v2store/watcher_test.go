@@ -188,7 +188,7 @@ func TestRecoverySendsSkippedEvents(t *testing.T) {
 	future, other := watch(t, behind, "/1", true, true, 5), watch(t, behind, "/1/other", false, false, 0)
 	requireReceived(t, stream, true, "set /1/a at 1")
 
-	// The member behind misses events 2 to 5. Watchers are not told about the hidden node or the refresh.
+	// The lagging member misses events 2 to 5. Watchers are not told about the hidden node or the refresh.
 	set(t, ahead, "/1/_hidden") // 2
 	_, err := ahead.Set("/1/a", false, "", TTLOptionSet{Refresh: true})
 	require.NoError(t, err) // 3

@@ -33,7 +33,7 @@ func TestAReadFailsIfItsPermissionIsRevokedMidway(t *testing.T) {
 }
 
 // A long read must finish even if an operator keeps changing permissions. Here the callback grants an unrelated
-// permission during the read. The helper read returns one value for each attempt, and there must be only one.
+// permission during the read. m.read returns one value for each attempt, and there must be only one.
 func TestAReadIsNotRepeatedWhenTheAuthStoreChanges(t *testing.T) {
 	m := started(t)
 	m.makeAccounts()

@@ -14,9 +14,10 @@ import (
 
 func started(t testing.TB) *member { return new(raftLog).start(t, 0) }
 
-// The last argument of write changes the auth store after the put has been checked, but before it is applied, so
-// the entry is rejected and the put is checked again. After an unrelated change, the put is proposed again and
-// succeeds. After its permission was revoked, it fails. The messages cite the invariants of Control.Write.
+// If the auth store changes after a put has been checked but before it is applied, the entry is rejected and the
+// put is checked again. After an unrelated change, the put is proposed again and succeeds. After its permission
+// was revoked, it fails. The callback passed to m.write makes the change, and the failure messages cite the
+// invariants of Control.Write.
 func TestAPermissionCanBeRevokedBeforeTheEntryIsApplied(t *testing.T) {
 	m := started(t)
 	m.makeAccounts()
@@ -129,9 +130,9 @@ func TestAUserSignsInWhileTheAuthStoreChanges(t *testing.T) {
 	require.ErrorIs(t, o.err, auth.ErrAuthFailed, "the password was changed before the token was created")
 }
 
-// If a transaction both writes and reads an old revision, the member does that read before it proposes the
-// transaction. A compaction that comes between the proposal and its execution then does no harm. S10 is a row in
-// final/REGRESSIONS.md.
+// If a transaction that changes keys also reads an old revision, the member does that read before it proposes
+// the transaction. A compaction that comes between the proposal and its execution then does no harm. S10 is a
+// row in final/REGRESSIONS.md.
 func TestRegression_S10_OldRevisionsAreReadBeforeTheProposal(t *testing.T) {
 	m := started(t)
 	for _, value := range []string{"old", "new"} { // revisions 2 and 3

@@ -34,9 +34,9 @@ func everyState() (states [][]*pb.AlarmMember) {
 	return states
 }
 
-// Two members and four alarm types give eight alarms, and so 256 combinations. In each combination, a member must
-// have the same alarms after a crash and after a clean stop, and it must be possible to deactivate them all.
-// Get(none) lists the alarms of every type. M5 is a row in final/REGRESSIONS.md.
+// Whichever alarms are active, a member must have the same ones after a crash and after a clean stop, and must be
+// able to deactivate them all (row M5 in final/REGRESSIONS.md). The test tries every combination of four alarm
+// types on two members. Get(none) lists the alarms of every type.
 func TestRegression_M5_RestartInEveryAlarmState(t *testing.T) {
 	m := startMember(t, filepath.Join(t.TempDir(), "db"))
 	defer func() { m.stop() }()

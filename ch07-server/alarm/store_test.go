@@ -113,10 +113,12 @@ const (
 	corrupt = pb.AlarmType_CORRUPT
 )
 
-// The arguments of Activate and Deactivate are the index of the Raft entry, the member ID and the alarm type.
+// An alarm type stays active until every member's alarm of that type has been deactivated.
 func TestAnAlarmLastsUntilItIsDeactivated(t *testing.T) {
 	m := newMember(t)
 	require.False(t, m.Active(nospace))
+
+	// The arguments of Activate and Deactivate are the index of the Raft entry, the member ID and the alarm type.
 	require.Equal(t, alarmOf(7, nospace), m.Activate(1, 7, nospace))
 	require.Equal(t, alarmOf(7, nospace), m.Activate(2, 7, nospace), "activating it again must give the same response")
 	m.Activate(3, 8, nospace)

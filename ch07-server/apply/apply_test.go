@@ -173,8 +173,8 @@ func TestATransactionWithAnInvalidOperationChangesNothing(t *testing.T) {
 	}
 }
 
-// Each comparison is with zero or the empty value. The version, revisions and lease of a missing key count as 0,
-// but every comparison of its value fails.
+// The version, revisions and lease of a missing key count as 0, but every comparison of its value fails. The test
+// compares each of them with zero or the empty value.
 func TestComparesOnAMissingKey(t *testing.T) {
 	m := newMember(t)
 	compare := func(target pb.Compare_CompareTarget, result pb.Compare_CompareResult) bool {

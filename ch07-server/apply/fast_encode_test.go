@@ -12,9 +12,9 @@ import (
 	"insideetcd/ch01-intro/api/mvccpb"
 )
 
-// Pieces returns the key-value pairs of a response straight from the buffer that they were read into. It does so
-// (inPlace) only if they take at least 16 KiB and have been neither filtered nor reordered. In either case, the
-// bytes of the response must be the same as those from the generated encoder.
+// The encoding of a range response must match that of the generated encoder, whether or not it is sent in pieces.
+// The Pieces method returns the key-value pairs without copying them, but only if they take at least 16 KiB and
+// have been neither filtered nor reordered. The last column says whether that is the case.
 func TestPiecesMatchTheEncoding(t *testing.T) {
 	m := newMember(t)
 	for i := range 40 {

@@ -11,8 +11,9 @@ import (
 	"insideetcd/ch01-intro/support/testenv"
 )
 
-// The transaction starts exactly at the limit of bytes read. Its first get exceeds the limit, so the second one
-// returns nothing. The put must still be executed, although it needs to read the old value.
+// Once a transaction has read more than maxReadBytes, its gets return nothing. Its puts must still be executed,
+// even one that needs to read the old value. Here the byte count starts at maxReadBytes, so the first get exceeds
+// the limit.
 func TestATransactionThatReadsTooMuchStillWrites(t *testing.T) {
 	m := newMember(t)
 	m.put("a", "1")

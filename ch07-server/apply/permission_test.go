@@ -84,10 +84,12 @@ func compareOf(key string) *pb.InternalRaftRequest {
 	return &pb.InternalRaftRequest{Txn: &pb.TxnRequest{Compare: []*pb.Compare{{Key: []byte(key)}}}}
 }
 
-// Permissions are checked before a request is proposed, and again when it is applied. Each row ends with the error
-// that user u gets at apply, and then the error before the proposal. The two differ in the rows marked A2 (see
-// final/REGRESSIONS.md). There etcd 3.4 omits a check, so our server must omit it at apply too, or the members
-// would disagree.
+// A request is denied unless its user has every permission that it needs. This is checked before the proposal, and
+// again when the entry is applied. The last two columns are the errors for user u at apply and before the
+// proposal.
+//
+// The rows marked A2 (see final/REGRESSIONS.md) need a check that etcd 3.4 omits. Our server makes that check only
+// before the proposal, because all members must apply an entry alike.
 func TestPermissionsThatRequestsNeed(t *testing.T) {
 	key := func(k string) []byte { return []byte(k) }
 
@@ -179,8 +181,8 @@ func TestAnEntryIsBoundToTheAuthRevision(t *testing.T) {
 }
 
 // A transaction is permitted only if the user has permission for every key that its operations return or modify,
-// however deeply they are nested (row A2 in final/REGRESSIONS.md). The generator records in needs each permission
-// that its transaction requires, and the test checks those one by one to compute the expected result.
+// however deeply they are nested (row A2 in final/REGRESSIONS.md). The list d.needs holds the permissions that the
+// random transaction requires. The test checks them one by one to compute the expected result.
 func TestRegression_A2_APermittedTxnConsistsOfPermittedOperations(t *testing.T) {
 	m := newGuardedMember(t)
 	who := &auth.Info{Username: "u", Revision: m.authStore.Revision()}
@@ -293,9 +295,10 @@ func TestCheckingAnEntryAllocatesNothing(t *testing.T) {
 	}))
 }
 
-// When a transaction that writes is applied, it must be refused if and only if the auth store has changed since
-// the proposal. Nested transactions are not checked at that point, so BindToAuthRevision copies a nested write
-// to a place that is checked: a failure branch that never runs.
+// A transaction that writes must be refused at apply if the auth store has changed since the proposal, and
+// accepted otherwise. That check skips nested transactions, so BindToAuthRevision copies a nested write into the
+// outer failure branch, which is checked but never runs. It must not do so if the transaction has comparisons,
+// because the failure branch could then run.
 func TestATxnIsRefusedIfItsAuthRevisionIsOld(t *testing.T) {
 	m := newGuardedMember(t)
 	p := permission{authStore: m.authStore, lessor: m.lessor}
@@ -331,11 +334,11 @@ func hiddenPut() *pb.TxnRequest {
 	return &pb.TxnRequest{Success: []*pb.RequestOp{nested}}
 }
 
-// The transaction from hiddenPut contains only a nested transaction, which puts w=v. BindToAuthRevision copies
-// that put, without its value, into the failure branch. The copy must neither run nor appear in the response.
+// BindToAuthRevision copies a nested put into the failure branch. The copy must neither run nor appear in the
+// response.
 func TestATxnBoundToAnAuthRevisionHasTheSameResponse(t *testing.T) {
 	m := newMember(t)
-	r := hiddenPut()
+	r := hiddenPut() // It contains only a nested transaction, which puts w=v.
 	bound := BindToAuthRevision(r)
 	require.Len(t, bound.Failure, 1)
 	require.Empty(t, r.Failure, "the client's request must not be modified")
@@ -348,9 +351,9 @@ func TestATxnBoundToAnAuthRevisionHasTheSameResponse(t *testing.T) {
 	require.Equal(t, "v", m.value("w"))
 }
 
-// User u may write the keys b and w, and may only read r. The outcomes are those of etcd 3.4, which checks the
-// keys of a lease one by one. If the lease has no keys, it therefore checks nothing, not even the user or the auth
-// revision.
+// Revoking a lease needs write permission for each of its keys. As in etcd 3.4, the user and the auth revision are
+// checked only along with a key, so anyone can revoke a lease that has no keys. User u may write the keys b and w,
+// and may only read r.
 func TestRevokingALeaseNeedsWritePermissionForEachKey(t *testing.T) {
 	for _, row := range []struct {
 		name        string

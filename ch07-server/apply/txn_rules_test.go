@@ -47,8 +47,9 @@ func TestTheComparesChooseTheBranch(t *testing.T) {
 	}
 }
 
-// The five properties of the key all have different values. Each property is compared, using all four
-// operators, with its own value and with the values just below and above it.
+// Each of the four comparison operators must give the right result for a key's version, create revision, mod
+// revision, lease and value. Each property is compared with its own value and with the values just below and above
+// it. The five values all differ, so comparing the wrong property would be noticed.
 func TestEveryTargetAndResultOfACompare(t *testing.T) {
 	m := newMember(t)
 	m.put("x", "v") // revision 2
@@ -175,7 +176,8 @@ func TestTheRevisionsThatATransactionCanRead(t *testing.T) {
 }
 
 // A transaction is read-only if none of its branches writes, at any depth. It is serializable if it also has at
-// least one read, and all of its reads are serializable. Comparisons alone need the latest state.
+// least one read, and all of its reads are serializable. A transaction with nothing but comparisons is not
+// serializable, because they need the latest state.
 func TestWhichTransactionsOnlyRead(t *testing.T) {
 	read := opGet(&pb.RangeRequest{Key: []byte("k")})
 	local := opGet(&pb.RangeRequest{Key: []byte("k"), Serializable: true})

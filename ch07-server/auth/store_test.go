@@ -251,8 +251,8 @@ func TestTokensReflectChangesToUsers(t *testing.T) {
 	require.Nil(t, who, "no credentials")
 }
 
-// The table checks which passwords are accepted; bcrypt uses only the first 72 bytes of a password. A successful
-// check returns the stored hash, with which HasPassword can later tell whether the password has been set again.
+// CheckPassword accepts only the right password, of which bcrypt uses the first 72 bytes. On success it returns
+// the stored hash. HasPassword accepts that hash until the user's password is set again, even to the same text.
 func TestPasswords(t *testing.T) {
 	m := newMember(t)
 	long := strings.Repeat("x", 100)
@@ -332,8 +332,8 @@ func TestNoPasswordAndNoHashIsLogged(t *testing.T) {
 	require.NotContains(t, log.String(), "$2a$") // the prefix of a bcrypt hash
 }
 
-// Each pair is a key and a range end. CheckPermission, which runs before a grant is proposed, must refuse an
-// empty key and an empty range. An empty end means a single key, and the end "\x00" means no upper bound.
+// CheckPermission, which runs before a grant is proposed, must refuse an empty key and an empty range. Each pair
+// is a key and a range end. An empty end means a single key, and the end "\x00" means no upper bound.
 func TestEmptyPermissionsAreNotProposed(t *testing.T) {
 	require.ErrorIs(t, CheckPermission(nil), ErrPermissionNotGiven)
 	for _, pair := range [][2]string{{"", ""}, {"", "\x00"}, {"", "b"}, {"b", "b"}, {"b", "a"}} {

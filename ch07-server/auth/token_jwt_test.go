@@ -71,15 +71,15 @@ func mustProvide(t *testing.T, spec string) TokenProvider {
 	return p
 }
 
-// The token is signed at auth revision 41, and must still report 41 when it is checked at revision 99. A signed
-// token needs no random secret in its log entry.
+// A signed token reports its user and the auth revision at which it was signed (41), even when it is checked at a
+// later revision (99). A token that has been tampered with is invalid.
 func TestSignedTokensCarryNameAndRevision(t *testing.T) {
 	for _, spec := range []string{
 		"jwt,sign-method=RS256,priv-key=DIR/rsa.key", "jwt,sign-method=PS384,priv-key=DIR/rsa.key,pub-key=DIR/rsa.pub",
 		"jwt,sign-method=ES256,priv-key=DIR/ec.key,ttl=1h", "jwt,sign-method=HS512,priv-key=DIR/hmac",
 	} {
 		p := mustProvide(t, spec)
-		require.Empty(t, p.NewSecret())
+		require.Empty(t, p.NewSecret()) // A signed token needs no random secret in its log entry.
 		token, err := p.Assign(Entry{Index: 9}, "al", 41)
 		require.NoError(t, err)
 		who, ok := p.Info(context.Background(), token, 99)
@@ -119,7 +119,8 @@ func TestAPublicKeyOnlyVerifies(t *testing.T) {
 	require.ErrorIs(t, err, ErrVerifyOnly)
 }
 
-// etcd accepts all of these tokens, which a program that holds the key might sign.
+// Another program that holds the key may sign tokens with unusual claims. Our server must accept these, as etcd
+// does.
 func TestTokensThatWereSignedElsewhere(t *testing.T) {
 	p := mustProvide(t, "jwt,sign-method=HS256,priv-key=DIR/hmac")
 	soon := time.Now().Add(time.Hour).Unix()
@@ -135,8 +136,8 @@ func TestTokensThatWereSignedElsewhere(t *testing.T) {
 	}
 }
 
-// TestForgedTokens sends tokens that this server has not signed. None is accepted, and nothing
-// panics (regression A6).
+// A token must be refused, without a panic, if it is malformed, is signed with the wrong key or method, or has
+// invalid claims (regression A6).
 func TestForgedTokens(t *testing.T) {
 	p := mustProvide(t, "jwt,sign-method=RS256,priv-key=DIR/rsa.key").(*signedTokens)
 	soon := time.Now().Add(time.Minute).Unix()
@@ -211,8 +212,8 @@ func FuzzSignedTokens(f *testing.F) {
 	})
 }
 
-// Each row is an invalid value of --auth-token, with a part of the expected error. The checks after the table
-// cover valid values and the TTLs of their tokens.
+// An invalid value of --auth-token is refused with an error that names the problem. A valid value selects the kind
+// of token, which gets its default TTL unless another is given.
 func TestAuthTokenOptions(t *testing.T) {
 	for _, row := range []struct{ spec, want string }{
 		{"foo", `token type "foo" is neither simple nor jwt`},

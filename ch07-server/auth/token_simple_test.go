@@ -122,7 +122,9 @@ func TestChangesThatInvalidateTokens(t *testing.T) {
 	require.Equal(t, "", owner(s, bo), "enabling brings no old token back")
 }
 
-// The user has signed in at another member, and this member has not applied that entry yet.
+// A member must accept a token even if it has not yet applied the entry that created it, which can happen when the
+// user signed in at another member. It does so by catching up first. The helper owner returns the user of a token,
+// or "" if the token is invalid.
 func TestATokenIssuedByAnotherMember(t *testing.T) {
 	s := enabledTokens(0)
 	behind := &laggingMember{applied: 9}
@@ -214,8 +216,9 @@ func TestATokenOutlivesASnapshotWithTheSameAuthRevision(t *testing.T) {
 	require.Equal(t, "al", owner(tokens, token))
 }
 
-// The snapshot has the same users, roles and passwords as the follower. Even so, the other members have
-// invalidated the token.
+// Disabling authentication invalidates all tokens, even if it is enabled again right away. A follower that skips
+// those two entries by installing a snapshot must invalidate its tokens too, although no user, role or password
+// has changed.
 func TestATokenDoesNotOutliveASnapshotInWhichAuthenticationWasDisabled(t *testing.T) {
 	leader, follower := newMember(t), newMember(t)
 	tokens := newSimpleTokens(0)
@@ -269,8 +272,9 @@ func (m *applyingMember) AppliedIndex() uint64 {
 	return m.applied
 }
 
-// The first lookup misses the token, so the provider asks for the member's applied index. The fake member applies
-// the token's entry at that very moment. The provider must then look again instead of refusing the token.
+// A token must be accepted even if its entry is applied in the middle of the check. Here the provider does not
+// find the token, and asks for the member's applied index. The fake member applies the entry at that very moment,
+// so the provider must look for the token again.
 func TestTokenIsValidIfItsEntryIsAppliedDuringTheLookup(t *testing.T) {
 	s := enabledTokens(0)
 	secret := s.NewSecret()

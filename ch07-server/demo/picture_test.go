@@ -63,9 +63,9 @@ func TestTheFramesHaveThePrintedEntries(t *testing.T) {
 	}
 }
 
-// A planted bug is one that a reader turns on deliberately. If the state in a frame contradicts its caption, the
-// frame shows the text differs.EN instead, which blames such a bug. These scenes were recorded without planted
-// bugs, so they must not contain that text.
+// No frame in these recorded scenes may contradict its caption, because they were recorded without planted bugs
+// (bugs that a reader turns on deliberately). A frame that does contradict its caption shows a standard warning,
+// whose English text is differs.EN.
 func TestOnlyPlantedBugsContradictACaption(t *testing.T) {
 	for _, name := range []string{"auth", "full", "members", "open", "replace", "start", "v2"} {
 		recording, err := os.ReadFile("../book/recordings/" + name + ".json")
@@ -74,8 +74,8 @@ func TestOnlyPlantedBugsContradictACaption(t *testing.T) {
 	}
 }
 
-// Both captions expect the result "OK", but the second put fails. Its frame must replace the caption with a
-// standard warning (the variable "differs"), and name the contradicting field under "wrong".
+// A frame whose state contradicts its caption must show a standard warning (the variable "differs") instead, and
+// name the contradicting field under "wrong". Here both captions expect the result "OK", but the second put fails.
 func TestAFrameFlagsTheFactThatContradictsItsCaption(t *testing.T) {
 	var picture lang.Picture
 	succeeds := caption{Request: "put", EN: "The put succeeds.", Expect: facts{"result": "OK"}}

@@ -162,6 +162,7 @@ func TestTheRaftLoopWaitsForConfChanges(t *testing.T) {
 	require.Empty(t, h.waited)
 }
 
+// The committed index is never less than the applied index, and never decreases.
 func TestTheCommittedIndexIsAheadOfTheAppliedOne(t *testing.T) {
 	s := started(t, config(t.TempDir()))
 	for range 10 {

@@ -108,8 +108,8 @@ func rangeAs(t testing.TB, s *EtcdServer, user, key string, serializable bool) e
 	return err
 }
 
-// The helper makeAccounts enables authentication, and signs in root and u, who may read and write only the keys
-// from k up to n. In these tests a token is simply the name of a signed-in user, so "stolen" is invalid.
+// Once authentication is on, a request needs a valid token of a user who has permission for its keys. Signing in
+// needs the right password, and only root may turn authentication off.
 func TestRequestsNeedAUserWithPermission(t *testing.T) {
 	s := started(t, withAuth(config(t.TempDir())))
 	put(t, s, "k", "v")
@@ -117,6 +117,9 @@ func TestRequestsNeedAUserWithPermission(t *testing.T) {
 	status, err := s.AuthStatus(t.Context(), &pb.AuthStatusRequest{})
 	require.NoError(t, err)
 	require.False(t, status.Enabled)
+
+	// This enables authentication, and signs in root and u. User u may use only the keys from k up to n. A token
+	// here is simply the name of a signed-in user, so "stolen" is invalid.
 	makeAccounts(t, s)
 
 	_, err = s.Put(t.Context(), &pb.PutRequest{Key: []byte("k")})

@@ -98,6 +98,8 @@ func inClusterOf(
 	})
 }
 
+// After a put through each member, all members have the same data, cluster version and leader, and list three
+// members.
 func TestThreeMembersAgree(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c *testCluster, members []*EtcdServer) {
 		for i, s := range members {
@@ -179,6 +181,8 @@ func TestAFollowerThatFellFarBehindGetsASnapshot(t *testing.T) {
 	})
 }
 
+// A member that is added receives the existing data and accepts writes. When it is removed, it stops with
+// ErrRemoved, and the others continue.
 func TestAMemberJoinsAndLeaves(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c *testCluster, members []*EtcdServer) {
 		put(t, members[0], "before", "v")

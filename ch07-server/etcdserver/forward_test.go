@@ -48,8 +48,8 @@ func TestAFloodOfForwardedCallsUsesFewConnectionsAndDelaysNoRenewal(t *testing.T
 	})
 }
 
-// The burst is 1,000 concurrent renewals through a follower, with a round trip of 1 ms. Only 64 fast renewals
-// (maxNewRenewals) may be in flight at a time, so they need far fewer than 1,000 connections.
+// A follower that forwards 1,000 concurrent renewals must use far fewer than 1,000 connections. The round trip is
+// only 1 ms, so the follower keeps at most 64 renewals (maxNewRenewals) in flight.
 func TestABurstOfRenewalsSharesAFewConnections(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, conns := renewInABurst(t, time.Millisecond)
@@ -57,8 +57,8 @@ func TestABurstOfRenewalsSharesAFewConnections(t *testing.T) {
 	})
 }
 
-// The burst is 1,000 concurrent renewals through a follower. A renewal that has taken 25 ms (slowRenewal) no longer
-// counts toward the limit of 64 in flight.
+// When the leader is far away, a follower must not forward 1,000 concurrent renewals only 64 at a time. A renewal
+// that has taken 25 ms (slowRenewal) therefore no longer counts toward the limit of 64 in flight.
 func TestSlowRenewalsDoNotWaitForEachOther(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		// If only 64 renewals were in flight at a time, the burst would take at least 16 round trips.

@@ -18,8 +18,8 @@ import (
 	"insideetcd/ch01-intro/support/trace/trail"
 )
 
-// A hop is one step that a request takes through the server. Each expected line names a goroutine, and the steps
-// that the put takes in it. Every hop must also name the function that contains its source line.
+// The trace of a put must list every step (hop) that the put takes through the server, in order. Each expected
+// line names a goroutine and its steps. Every hop must also name the function that contains the hop's source line.
 func TestAPutIsTracedFromItsCallToItsResult(t *testing.T) {
 	recorder := &trail.Recorder{Member: "m"}
 	cfg := config(t.TempDir())
@@ -43,9 +43,9 @@ func TestAPutIsTracedFromItsCallToItsResult(t *testing.T) {
 	}
 }
 
-// Each request is sent to the leader, and the two strings list the steps (hops) that it must take on the leader
-// and on each follower. The hops on different members are linked by the request's entry, or by its heartbeat in
-// the case of a read.
+// The trace of a request to the leader must include its steps (hops) on the followers too. Hops on different
+// members are linked by the log entry of a put, or by the heartbeat of a read. The two strings in each case are
+// the expected steps on the leader and on each follower.
 func TestARequestIsTracedThroughAllMembers(t *testing.T) {
 	var recorders []*trail.Recorder
 	configure := func(cfg ServerConfig) ServerConfig {

@@ -13,8 +13,9 @@ import (
 	"insideetcd/ch07-server/membership"
 )
 
-// The new member is named b, and planned is its --initial-cluster flag. By comparing those URLs with the running
-// cluster's, it must find its own ID, self, or fail with the error in the last column.
+// A new member, named b, finds its own ID by matching the URLs in its --initial-cluster flag with those of the
+// running cluster. If they do not match one to one, it fails. The columns are the name of the case, the flag, the
+// expected ID and the expected error.
 func TestNewMemberFindsItselfByItsURLs(t *testing.T) {
 	running := &peerCluster{id: 7, members: []*membership.Member{
 		{ID: 1, RaftAttributes: membership.RaftAttributes{PeerURLs: []string{"http://127.0.0.1:1"}}},

@@ -26,9 +26,10 @@ import (
 	"insideetcd/ch07-server/membership"
 )
 
-// Member 3 has no entry from a leader in its log, and receives a message from member 2, the sender. It asks its
-// peers for their member lists, where nil means no response. If a list has client URLs for member 3, then member
-// 3 has run before, because a member publishes them when it starts.
+// A member has run before if any peer lists client URLs for it, because a member publishes them when it starts. It
+// is known to be new only if the peer that sent it a Raft message lists it without client URLs. Here member 3 has
+// received a message from member 2, the sender. Each case gives the peers' member lists, where nil means no
+// response.
 func TestPeersRevealWhetherAMemberHasRunBefore(t *testing.T) {
 	const at1, at2 = "http://m1:2380", "http://m2:2380"
 	knows := func(clientURLs ...string) *peerCluster {
@@ -65,8 +66,9 @@ func TestPeersRevealWhetherAMemberHasRunBefore(t *testing.T) {
 	require.Empty(t, unaskedURLs(2, map[string]*peerCluster{at1: knows(), at2: nil}))
 }
 
-// This is the example from lost_log.go, with the members numbered from zero. While m1 is stopped, m0 and m2
-// acknowledge a write. Then m2's disk is wiped, and m2 and m1 start without m0.
+// A member whose disk was wiped must not vote, or it could elect a leader that lacks an acknowledged write. While
+// m1 is stopped, m0 and m2 acknowledge a put. Then m2 is wiped, and m2 and m1 start without m0. This is the
+// example from lost_log.go, with the members numbered from zero.
 func TestAWipedMemberDoesNotVote(t *testing.T) {
 	for _, restarted := range []bool{false, true} {
 		inCluster(t, 3, func(t *testing.T, c *testCluster, members []*EtcdServer) {
@@ -180,11 +182,9 @@ func TestPeersWaitUntilASnapshotIsApplied(t *testing.T) {
 	})
 }
 
-// This test checks which entries --force-new-cluster keeps, and which conf changes it appends in order to remove
-// the other members. In the expected changes, + adds a voter, - removes a member, and ~ updates one. The columns
-// after the name are the surviving member, its snapshot, its entries, its commit index, the number of entries to
-// keep, and the changes. A member that is not in the configuration (9) is added with a placeholder URL, and gets
-// its real URL at the end.
+// The flag --force-new-cluster keeps all entries, except an uncommitted removal of the surviving member and
+// everything after it. It then appends conf changes that leave the survivor as the only member. A survivor that is
+// not in the configuration (9) is first added with a placeholder URL, and gets its real URL at the end.
 func TestAForcedClusterHasOneMember(t *testing.T) {
 	change := func(index uint64, kind raftpb.ConfChangeType, id uint64) raftpb.Entry {
 		e := confChange(t, raftpb.ConfChange{Type: kind, NodeID: id})
@@ -196,6 +196,9 @@ func TestAForcedClusterHasOneMember(t *testing.T) {
 	behind := raftpb.Snapshot{Metadata: raftpb.SnapshotMetadata{
 		Index: 3, ConfState: raftpb.ConfState{Voters: []uint64{1, 2}, Learners: []uint64{3}},
 	}}
+
+	// The last two columns are the expected number of entries to keep, and the expected conf changes. In those,
+	// + adds a voter, - removes a member, and ~ updates one.
 	for _, tc := range []struct {
 		name     string
 		self     ids.ID
@@ -274,10 +277,10 @@ func (c slowConn) Write(b []byte) (int, error) {
 	return c.Conn.Write(b)
 }
 
-// A new member becomes ready once it has announced its client URLs through the log. It proposes that entry while it
-// is still learning who its peers are. At that point the transport replaces its connections, and drops the messages
-// that are queued for them. The member must not wait for a request timeout before it proposes the entry again. The
-// test delays its writes (slowConn), so that messages stay queued.
+// A new member becomes ready once it has announced its client URLs through the log. That proposal can be lost,
+// because the transport drops its queued messages when the member learns who its peers are. The member must then
+// propose it again without waiting for a request timeout. The test slows the member's network writes (slowConn),
+// so that messages stay queued.
 func TestANewMemberIsReadyWithoutATimeout(t *testing.T) {
 	for name, keptEntries := range map[string]uint64{"it receives the log": 1000, "it receives a snapshot": 5} {
 		keeping := func(cfg ServerConfig) ServerConfig {

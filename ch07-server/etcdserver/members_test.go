@@ -65,8 +65,8 @@ func learner(id ids.ID) membership.Member {
 	return m
 }
 
-// The transport connects a member to its peers, so it must learn when a peer is added, updated or removed. The
-// third change updates this member's own URL, and must cause no call.
+// The transport connects a member to its peers, so it must be told when a peer is added, updated or removed. It
+// must not be told of the third change, which updates this member's own URL.
 func TestTheTransportFollowsTheMembers(t *testing.T) {
 	m, transport := newMemberAmong(t)
 	second := voter(2, "") // Its peer URL is http://m2:2380.
@@ -101,8 +101,8 @@ func TestAConfChangeCanImmediatelyFollowAnother(t *testing.T) {
 	})
 }
 
-// A member that applies its own removal keeps running for a moment, because the others may need its
-// acknowledgment in order to commit that entry.
+// A member that applies its own removal keeps running for removedDelay, so that its last messages can still reach
+// the others. Then it stops with ErrRemoved.
 func TestARemovedMemberStillAcknowledges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m, _ := newMemberAmong(t, voter(2, "second"))
@@ -184,8 +184,8 @@ func (n *instantTransfer) TransferLeadership(_ context.Context, _, to uint64) {
 	n.member.r.lead.Store(to)
 }
 
-// Voter 3 has been connected for an hour, voter 2 for a second, and voter 4 is not connected. Member 5 has been
-// connected longest, but it is a learner, so it cannot lead even if MoveLeader names it.
+// A leader that resigns chooses the voter that has been connected to it longest, which is member 3 here. Member 5
+// has been connected even longer, but it is a learner, so it cannot lead even if MoveLeader names it.
 func TestTheLeadershipGoesToTheVoterConnectedLongest(t *testing.T) {
 	m, transport := newMemberAmong(t, voter(2, "new"), voter(3, "old"), voter(4, "away"), learner(5))
 	m.r.Node = &instantTransfer{m.r.Node, m.EtcdServer}
@@ -204,8 +204,10 @@ func TestTheLeadershipGoesToTheVoterConnectedLongest(t *testing.T) {
 	require.EqualValues(t, 3, m.Leader(), "only the leader can resign")
 }
 
-// In each case, now is the cluster version, and common is the lowest version among the members, or empty if
-// one of them has not responded. The expected new version is next, which is empty if nothing should change.
+// The cluster version rises to the lowest version among the members, and never falls.
+//
+// Each row has the current cluster version, the members' lowest version (empty if a member has not responded), and
+// the expected new version (empty if nothing should change).
 func TestTheClusterVersionNeverDecreases(t *testing.T) {
 	v := func(s string) *version.Version {
 		if s == "" {
@@ -227,14 +229,15 @@ func TestTheClusterVersionNeverDecreases(t *testing.T) {
 	}
 }
 
-// This member has version 3.4, and its peers have 3.3.27 and 3.5.1. The common version is the lowest of these,
-// without its patch number. The peers' cluster ID (7) and cluster version (3.3.0) do not matter.
+// The common version is the lowest version among the members, without its patch number. It is unknown if any member
+// does not respond. This member runs 3.4, and its peers run 3.3.27 and 3.5.1.
 func TestTheCommonVersionIsTheLowest(t *testing.T) {
 	at := func(id ids.ID, url string) membership.Member {
 		m := voter(id, "other")
 		m.PeerURLs = []string{url}
 		return m
 	}
+	// The peers' cluster ID (7) and cluster version (3.3.0) do not matter.
 	older := peerServer(t, "7", nil, "3.3.27", "3.3.0")
 	newer := peerServer(t, "7", nil, "3.5.1", "3.3.0")
 	m, _ := newMemberAmong(t, at(2, older), at(3, newer))
@@ -409,7 +412,8 @@ func TestRegression_L1_NothingIsRevokedWithoutAQuorum(t *testing.T) {
 	})
 }
 
-// A member that is stopping no longer hears about new leaders, so it could wrongly believe that it still leads.
+// A member that is stopping responds to a lease request with ErrStopped, instead of saying that the lease does not
+// exist. It no longer hears about elections, so another leader may have granted the lease without its knowledge.
 func TestAStoppingMemberDoesNotReportLeasesAsMissing(t *testing.T) {
 	m, _ := newMemberAmong(t)
 	m.r.lead.Store(uint64(m.ID()))

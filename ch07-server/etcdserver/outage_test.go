@@ -53,6 +53,8 @@ func TestATimeoutBlamesAConnectionThatWasLost(t *testing.T) {
 	})
 }
 
+// On a member that is cut off from the others, renewing a lease fails with ErrNoLeader, and adding a member fails
+// with ErrUnhealthy. Either error tells the client more than a timeout would.
 func TestAMemberWithoutAMajorityReturnsSpecificErrors(t *testing.T) {
 	strict := func(cfg ServerConfig) ServerConfig {
 		cfg.StrictReconfigCheck = true
@@ -71,8 +73,8 @@ func TestAMemberWithoutAMajorityReturnsSpecificErrors(t *testing.T) {
 	})
 }
 
-// Writes that each fit may exceed the quota together, so the quota is checked again when an entry is applied.
-// The alarm must be active before the caller gets the error. The test slows down applying to expose a late alarm.
+// If a put exceeds the quota when its entry is applied, the NOSPACE alarm must be active before the caller gets the
+// error. The test slows down the apply loop, so that a late alarm would be noticed.
 func TestTheAlarmIsActiveWhenAWriteFailsForLackOfSpace(t *testing.T) {
 	inCluster(t, 0, func(t *testing.T, c *testCluster, _ []*EtcdServer) {
 		cfg := c.memberConfig(0, 1)
@@ -85,7 +87,7 @@ func TestTheAlarmIsActiveWhenAWriteFailsForLackOfSpace(t *testing.T) {
 		s := c.start(cfg)
 		<-s.ReadyNotify()
 
-		// Proposing the entry directly skips the first check of the quota.
+		// Proposing the entry directly skips the quota check that comes before a proposal.
 		tooLarge := entryPut(t, 7, "k", strings.Repeat("v", 1<<20))
 		result, err := s.proposeAndWait(t.Context(), 7, tooLarge.Data)
 		require.NoError(t, err)

@@ -66,9 +66,9 @@ func TestAnAcknowledgmentIsRepeatedOnlyAfterAHeartbeat(t *testing.T) {
 	}
 }
 
-// A message that makes a promise may be sent only when that promise is durable. A leader's entries promise
-// nothing, so the leader sends them while it is still writing them, unless its term or vote has changed. In the
-// table, an empty HardState means that the state has not changed.
+// A follower's acknowledgment promises that the entries are on its disk, so it may be sent only after they have
+// been saved. A leader's MsgApp makes no such promise, so it is sent without waiting for the disk, unless the
+// leader's term or vote has changed. In the table, an empty HardState means that the state has not changed.
 func TestPromisesAreDurableBeforeTheyAreSent(t *testing.T) {
 	for _, tc := range []struct {
 		name  string

@@ -186,13 +186,13 @@ func compacting(
 }
 
 // A physical compaction returns only when the old revisions have been removed and the database has been committed.
-// The first case is physical, and closing gone signals the removal. The second is not, and returns immediately.
+// An ordinary compaction, which is the second case, waits for neither.
 func TestAPhysicalCompactionWaitsForTheDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, call, gone, committed := compacting(t, true, t.Context())
 		call.waits(t, "the revisions are still there")
 		require.False(t, committed(), "committed before the revisions were gone")
-		close(gone)
+		close(gone) // Signal that the old revisions have been removed.
 		require.NoError(t, call.returned(t, "the revisions are gone"))
 		require.True(t, committed())
 	})
@@ -230,8 +230,8 @@ func TestRequestIDsAreNotUsedAgainAfterARestart(t *testing.T) {
 	m := newManualServer(t, cfg)
 	m.commit(m.join())
 	var last uint64
-	// The first ID comes from the clock, and grows by 256 per millisecond. A restart takes longer than a
-	// millisecond, so it skips past these ten IDs.
+	// A member derives its first ID from the clock, at 256 IDs per millisecond. The restart takes longer than a
+	// millisecond, so the first ID after it is higher than these ten.
 	for range 10 {
 		last = m.callers.ids.Next()
 	}

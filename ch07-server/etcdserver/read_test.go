@@ -97,9 +97,9 @@ func reportLeader(s *EtcdServer, lead uint64) {
 	s.r.report(raft.Ready{SoftState: &raft.SoftState{Lead: lead}}, s)
 }
 
-// Regression R1: a round is the series of ReadIndex requests that is sent for one batch of reads, and each request
-// has its own ID. A response to an earlier round is not valid for the current one, because other writes may have
-// been acknowledged since then.
+// Regression R1: a read must ignore a response to a ReadIndex request that was sent for earlier reads, because more
+// writes may have been acknowledged since then. The requests that are sent for one batch of reads are called a
+// round.
 func TestRegression_R1_OnlyAResponseToThisRoundCounts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, node := silent(t)
@@ -126,8 +126,8 @@ func TestRegression_R1_OnlyAResponseToThisRoundCounts(t *testing.T) {
 	})
 }
 
-// A round is the series of ReadIndex requests that is sent for one batch of reads. A response to the first
-// request must complete the read, even if the request has been repeated in the meantime.
+// A response to a ReadIndex request must complete the read, even if the request has been repeated in the meantime.
+// The request and its repetitions are called a round.
 func TestALateResponseToTheSameRoundCounts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, node := silent(t)

@@ -10,8 +10,9 @@ import (
 	"insideetcd/ch07-server/membership"
 )
 
-// A new voter counts toward every majority, so a learner may be promoted only when it has 90% of the log. The
-// leader has 1,000 entries, and at(n) says that learner 6 has n of them.
+// Only a learner that has started and has 90% of the log can be promoted, and only by the leader. A voter that
+// lagged further behind could hold up commits. The leader has 1,000 entries, and at(n) says that learner 6 has n of
+// them.
 func TestWhichLearnersCanBePromoted(t *testing.T) {
 	unheard, newLearner := learner(5), learner(6)
 	unheard.Name = ""

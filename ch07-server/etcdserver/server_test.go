@@ -76,8 +76,8 @@ func get(t testing.TB, s *EtcdServer, key string) string {
 	return string(resp.Kvs[0].Value())
 }
 
-// An empty store is at revision 1, so the three puts return revisions 2, 3 and 4. The member's name and client URL
-// are those in its configuration.
+// After a restart, a member has the same keys, IDs, name and client URL, and its revisions continue where they left
+// off. An empty store is at revision 1, so the first put returns revision 2.
 func TestAMemberKeepsItsDataAndIdentityOverRestarts(t *testing.T) {
 	cfg := config(t.TempDir())
 	s := started(t, cfg)

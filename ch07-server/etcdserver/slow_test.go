@@ -185,8 +185,8 @@ var events = []struct {
 	}},
 }
 
-// In every combination of disks, links and events, the members must eventually accept writes. With -v, the
-// test prints how long that took.
+// Despite slow disks and slow links, the members must eventually accept writes after each of three events: a new
+// cluster starts, the leader is lost, or a member joins. With -v, the test prints how long that took.
 func TestSlowDisksAndLinks(t *testing.T) {
 	type disks struct {
 		speed syncs
@@ -223,8 +223,9 @@ func TestSlowDisksAndLinks(t *testing.T) {
 	}
 }
 
-// A vote needs two syncs, first the candidate's and then the voter's. Together they take longer than any election
-// timeout. The test forces an election by cutting off the leader, members[0].
+// An election must succeed even if the two disk syncs that a vote needs, the candidate's and then the voter's,
+// together take longer than the election timeout. The test forces an election by cutting off the leader,
+// members[0].
 func TestALeaderIsElectedAlthoughEverySyncIsSlow(t *testing.T) {
 	inSlowCluster(t, 0, func(c *slowCluster) {
 		members := c.running()
@@ -250,9 +251,9 @@ func TestALeadershipTransferCompletesAlthoughEverySyncIsSlow(t *testing.T) {
 	})
 }
 
-// The leader's disk is so slow that the leader transfers its leadership while it is writing the entry for a put.
-// The put must not wait for a second sync, the one that saves the new term, because two syncs of 4 s would exceed
-// the request timeout of 7 s.
+// A put must succeed even if the leader transfers its leadership while it is syncing the put's entry to a slow
+// disk. The old leader must respond after that sync, without waiting for the next one, which saves the new term.
+// Two syncs of 4 s would exceed the request timeout of 7 s.
 func TestAPutSurvivesALeadershipTransferFromASlowLeader(t *testing.T) {
 	inSlowCluster(t, 0, func(c *slowCluster) {
 		leader := c.running()[0]
@@ -264,8 +265,9 @@ func TestAPutSurvivesALeadershipTransferFromASlowLeader(t *testing.T) {
 	})
 }
 
-// New members ask each other whether they have run before. On a new connection that takes two round trips, or 2.2
-// s here. The default limit for such a request is 2 s, so the limit has to grow with the election timeout.
+// Members must form a cluster even if a round trip takes 1.1 s. Each new member first asks its peers whether they
+// remember it, which takes two round trips on a new connection. That exceeds the default limit of 2 s, so the limit
+// has to grow with the configured election timeout.
 func TestMembersThatAreFarApartFormACluster(t *testing.T) {
 	inSlowCluster(t, 1100*ms, func(c *slowCluster) { c.requireWrites(c.startThree()) })
 }

@@ -37,9 +37,8 @@ func withDisks(t *testing.T, fn func(t *testing.T, members []*EtcdServer, stick 
 	})
 }
 
-// Saving a snapshot has to wait while a slow sync holds the log. If it waited on a sync.Mutex, synctest could not
-// advance its clock, and the test would hang. A snapshot is due about every 10 entries, and drops old entries from
-// memory, so a first index above 10 shows that snapshots were saved.
+// A member must be able to save snapshots while slow disk syncs keep its log locked. The lock must not be a
+// sync.Mutex: synctest cannot advance its clock while a goroutine waits for one, so the test would hang.
 func TestASnapshotWaitsForASlowSync(t *testing.T) {
 	withDisks(t, func(t *testing.T, members []*EtcdServer, stick func(*EtcdServer) *stuckDisk) {
 		leader, others := leaderOf(members)
@@ -53,6 +52,8 @@ func TestASnapshotWaitsForASlowSync(t *testing.T) {
 			time.Sleep(70 * time.Millisecond)
 		}
 		require.Equal(t, "v", get(t, slow, "k"))
+
+		// A snapshot is due about every 10 entries, and drops old entries from memory.
 		first, err := slow.r.raftStorage.FirstIndex()
 		require.NoError(t, err)
 		require.Greater(t, first, uint64(10), "the member must have saved snapshots")

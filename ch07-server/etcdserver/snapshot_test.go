@@ -152,8 +152,8 @@ func (h blockingLog) Handle(_ context.Context, r slog.Record) error {
 	return nil
 }
 
-// The first snapshot, at entry 11, is held up while it is being saved. The snapshot that becomes due at entry 22
-// must be skipped, and be taken at the next entry instead.
+// A member does not begin a snapshot while it is still saving the previous one. The test holds up the snapshot at
+// entry 11, so the one that becomes due at entry 22 is postponed to entry 23.
 func TestOneSnapshotAtATime(t *testing.T) {
 	cfg := quietConfig(t)
 	cfg.SnapshotCount = 10
@@ -205,8 +205,8 @@ func TestTheRaftLogIsNotCutAheadOfRaft(t *testing.T) {
 	require.EqualValues(t, 1, first)
 }
 
-// A segment of the log is full at 64 MB. A snapshot releases only the segments that come before it, because the log
-// must remain readable from the snapshot onward. The released segments are purged, and so are old snapshots.
+// After a snapshot, a purge removes the older snapshots and the log segments that come entirely before it. The
+// segment that contains the snapshot's index stays, because a restart reads the log from there.
 func TestOldFilesArePurgedAfterASnapshot(t *testing.T) {
 	cfg := quietConfig(t)
 	cfg.SnapshotCount, cfg.MaxWALFiles, cfg.MaxSnapFiles = 3, 1, 1
@@ -365,9 +365,9 @@ func TestASnapshotWhoseDatabaseIsGoneIsNotSaved(t *testing.T) {
 	require.Equal(t, "v", valueOf(t, started(t, cfg), "k"), "the member starts with its old data")
 }
 
-// While a leader replays its log after a restart, its database is ahead of its applied index. A follower
-// that received a snapshot then would have changes from entries that are not in its log yet. If the
-// follower restarted at that moment, it would consider its log damaged and refuse to start.
+// A leader sends no snapshot until it has replayed its log after a restart. During the replay, its database is
+// ahead of its applied index, so the snapshot would include changes from entries that the follower does not have
+// yet. If the follower then restarted, it would consider its log damaged and refuse to start.
 func TestAMemberThatReplaysItsLogSendsNoSnapshot(t *testing.T) {
 	cfg := quietConfig(t)
 	m := newManualServer(t, cfg)

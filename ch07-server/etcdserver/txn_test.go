@@ -12,11 +12,12 @@ import (
 	"insideetcd/ch07-server/apply"
 )
 
-// Regression S10: if a transaction reads a compacted revision, it fails on the etcd 3.4 member that serves the
-// client, but the other members skip the read and execute the writes. This server therefore reads old revisions
-// before it proposes a transaction, and leaves those reads out of the entry. If the other branch also reads old
-// revisions, it is proposed empty, and the request starts over if that branch is taken. The test changes the store
-// between the proposal and its application.
+// Regression S10: a compaction between the proposal of a transaction and its application must not leave the
+// transaction partly executed.
+//
+// In etcd 3.4, a transaction that reads a compacted revision fails on the member that serves the client, while the
+// other members execute its writes. This server therefore reads old revisions before it proposes the transaction,
+// and leaves those reads out of the entry.
 func TestRegression_S10_ChangesBeforeApplyDoNoHarm(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newManualServer(t, quietConfig(t))
@@ -72,7 +73,8 @@ func TestRegression_S10_ChangesBeforeApplyDoNoHarm(t *testing.T) {
 		require.EqualValues(t, []int64{5, 6, 6}, revisions)
 		require.NotNil(t, resp.Responses[1].Put)
 
-		// Second, k also changes, so the failure branch is selected, and its revision can no longer be read.
+		// Second, k also changes, so the failure branch is selected. That branch was proposed empty, so the
+		// request starts over, and finds that the revision has been compacted.
 		past.GetRequestRange().Revision = m.KV().Rev()
 		done = call()
 		entry = raftpb.Entry{Data: <-node.proposed}

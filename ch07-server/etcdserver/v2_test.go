@@ -74,7 +74,8 @@ func requireSameTree(t testing.TB, members ...*EtcdServer) {
 	}
 }
 
-// The keys ends0, ends1 and ends2 expire after 10, 20 and 30 seconds, and the other keys have no TTL.
+// Every member removes a v2 key once its TTL has passed, and keeps the keys that have no TTL. The three keys in
+// /dir have TTLs of 10, 20 and 30 seconds.
 func TestV2KeysExpireOnAllMembers(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c *testCluster, members []*EtcdServer) {
 		for i, s := range members {
@@ -280,7 +281,8 @@ func TestARejectedV2EntryReturnsItsError(t *testing.T) {
 	m.commit(entryV2(t, pb.Request{ID: 7, Method: "DELETE", Path: "/1/none"}))
 	require.True(t, v2store.IsKeyNotFound((<-c).Err))
 
-	// This path is taken for a member's attributes, but the value is not JSON. The next put must still work.
+	// The server mistakes this key for a member's attributes, and cannot parse the value as JSON. The next put must
+	// still work.
 	m.commit(entryV2(t, pb.Request{Method: "PUT", Path: "/1/0/members/1/attributes", Val: "a panic in etcd 3.4"}))
 	m.commit(entryV2(t, putV2("/k", "v", 0)))
 	require.Equal(t, "/k=v", keysV2(t, m.EtcdServer))

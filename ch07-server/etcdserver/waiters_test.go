@@ -33,6 +33,7 @@ func TestARequestIDIsNeverUsedTwice(t *testing.T) {
 	require.PanicsWithValue(t, "etcdserver: request ID 7 is used twice", func() { w.register(7) })
 }
 
+// The channel that reached(n) returns is closed once the applied index is at least n, and no earlier.
 func TestWaitingForTheAppliedIndex(t *testing.T) {
 	closed := func(c <-chan struct{}) bool {
 		select {

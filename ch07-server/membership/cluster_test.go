@@ -133,9 +133,9 @@ func TestAPromotionProducesTheSameTreeAsEtcd(t *testing.T) {
 	requireSameJSONBytes(t, want, c.saved())
 }
 
-// The file promotion.json is a v2 tree that etcd saved. It describes a cluster of version 3.4 with two voters, of
-// which the second is m2, a promoted learner. The recovered cluster must report those members, and accept further
-// changes.
+// A cluster that is recovered from a v2 tree must report the version and the members in that tree, and accept
+// further changes. The tree in promotion.json was saved by etcd. It has version 3.4 and two voters, of which the
+// second is m2, a promoted learner.
 func TestAClusterIsRecoveredFromTheV2Tree(t *testing.T) {
 	saved, err := os.ReadFile("testdata/promotion.json")
 	require.NoError(t, err)

@@ -13,9 +13,10 @@ func member(id ids.ID, learner bool, peerURLs ...string) *Member {
 	return &Member{ID: id, RaftAttributes: RaftAttributes{PeerURLs: peerURLs, IsLearner: learner}}
 }
 
-// TestValidate validates every kind of change in a cluster of voters 1 and 2 and learner 3, from which 9 was
-// removed. The arguments of member are the ID, whether the member is a learner, and its peer URLs.
+// A membership change is refused if it conflicts with the current members or uses the ID of a removed one. The
+// cluster has voters 1 and 2 and learner 3, and member 9 has been removed.
 func TestValidate(t *testing.T) {
+	// The call member(1, false, "a") returns member 1, which is not a learner and has the peer URL "a".
 	members := map[ids.ID]*Member{1: member(1, false, "a"), 2: member(2, false, "b", "c"), 3: member(3, true, "d")}
 	without3 := map[ids.ID]*Member{1: members[1], 2: members[2]}
 	removed := map[ids.ID]bool{9: true}

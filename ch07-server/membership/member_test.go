@@ -94,6 +94,8 @@ func TestMemberJSON(t *testing.T) {
 	require.Equal(t, `{"id":10,"peerURLs":null,"isPromote":true}`, string(promotion.Context))
 }
 
+// Two lists of URLs are the same if they match, in any order, once their host names have been resolved. If the
+// context is already canceled, the names are compared as written.
 func TestSameURLs(t *testing.T) {
 	for _, c := range []struct {
 		name string

@@ -22,7 +22,7 @@ import (
 func TestMembersAgreeAfterEveryEntry(t *testing.T) {
 	for _, life := range []struct {
 		name string
-		// meanwhile is called each time that both m and other have applied an entry.
+		// This function is called after both members have applied an entry, and may disrupt them.
 		meanwhile func(m, other *member, random *rand.Rand, log []raftpb.Entry)
 	}{
 		{"nothing happens", func(m, _ *member, _ *rand.Rand, _ []raftpb.Entry) {}},

@@ -82,15 +82,14 @@ func TestAutoSyncRunsUntilItFails(t *testing.T) {
 	})
 }
 
-// With EndpointSelectionPrioritizeLeader, the client tries the leader first; pinned is the index of that
-// endpoint. Setting the endpoints fails if the leader is not among them, if there is no leader, or if the mode
-// is unknown.
+// With EndpointSelectionPrioritizeLeader, the client tries the leader first. Creating such a client fails if the
+// leader is not among its endpoints, or if there is no leader. An unknown selection mode is an error too.
 func TestTheLeaderReceivesTheFirstRequest(t *testing.T) {
 	c := &cluster{leader: `{"id":"2","name":"m2","clientURLs":["http://b:1"]}`,
 		members: `{"members":[{"clientURLs":["http://a:1"]},{"clientURLs":["http://b:1"]},{"clientURLs":["http://c:1"]}]}`}
 	client, err := c.client(t, EndpointSelectionPrioritizeLeader, "a:1", "b:1", "c:1")
 	require.NoError(t, err)
-	require.Equal(t, 1, client.pinned)
+	require.Equal(t, 1, client.pinned) // This is the index of the endpoint that is tried first.
 	c.leader = `{"id":"3","name":"m3","clientURLs":["http://c:1"]}`
 	require.NoError(t, client.Sync(t.Context()))
 	require.Equal(t, 2, client.pinned, "Sync follows a new leader")
@@ -126,8 +125,7 @@ func TestDiscovery(t *testing.T) {
 	require.ErrorContains(t, err, "no SRV records for example.org")
 }
 
-// The map gives the ttl parameter that is sent for each duration. A TTL of 0 sends no parameter, and a negative
-// TTL is an error.
+// A TTL is sent in whole seconds, rounded up. A TTL of 0 is not sent at all, and a negative TTL is an error.
 func TestTTLIsRoundedUpToSeconds(t *testing.T) {
 	for ttl, want := range map[time.Duration]string{
 		0: "", time.Millisecond: "1", time.Second: "1", 1500 * time.Millisecond: "2", 1<<63 - 1: "9223372037",

@@ -33,6 +33,8 @@ func TestOrderOfEndpoints(t *testing.T) {
 	require.Equal(t, a, p.order()[0], "a response from an endpoint that was replaced changes nothing")
 }
 
+// An endpoint without a scheme gets http, and a user name and password are dropped from it. New refuses a malformed
+// endpoint, an unsupported scheme, and an empty list of endpoints.
 func TestEndpointsAreParsed(t *testing.T) {
 	for raw, want := range map[string]string{
 		"10.0.0.1:2379":         "http://10.0.0.1:2379",
@@ -52,8 +54,9 @@ func TestEndpointsAreParsed(t *testing.T) {
 	require.Equal(t, ErrNoEndpoints, err)
 }
 
-// This test checks the table in doc.go that says which failed requests are retried. In each row, uncertain says
-// whether a write that failed in this way may nevertheless have taken effect.
+// After each of these failures, a read is retried on the next endpoint. A write is retried only if no connection
+// was made, because otherwise it may have taken effect. The last column is the expected result of
+// MayHaveTakenEffect for a write.
 func TestWhichRequestsAreRetried(t *testing.T) {
 	refused := errors.New("dial: connection refused")
 	for _, row := range []struct {

@@ -89,9 +89,8 @@ func soon(t *testing.T) context.Context {
 	return ctx
 }
 
-// The first member fails in each of the ways that the table in doc.go lists, and the second is healthy. A read is
-// always retried on the second member, but a write only if it cannot have taken effect. That is so only in the
-// last row, because a member that redirects a write has not executed it.
+// When the first member fails, a read is always retried on the second, but a write only if it cannot have taken
+// effect. The write is retried only in the last row, because a member that redirects a write has not executed it.
 func TestOnlyReadsAreRetriedOnTheNextMember(t *testing.T) {
 	for _, row := range []struct {
 		name         string
@@ -173,8 +172,9 @@ func TestClusterErrorListsTheErrorOfEachEndpoint(t *testing.T) {
 	require.Equal(t, 3, strings.Count(failure.Detail(), "\n"))
 }
 
-// Each row has the status and the body of a response. The resulting error must wrap want, contain the text in
-// says, and stay short even if the body is long.
+// A response that does not come from etcd's v2 API becomes an error that shows what was received, and that stays
+// short even if the body is long. Each row has a name, a part of the expected error message, the response's status
+// and body, and the error that must be wrapped.
 func TestResponsesFromNonEtcdServersAreErrors(t *testing.T) {
 	for _, row := range []struct {
 		name, says string

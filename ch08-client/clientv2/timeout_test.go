@@ -39,9 +39,11 @@ func (slowNetwork) RoundTrip(r *http.Request) (*http.Response, error) {
 
 func (slowNetwork) CancelRequest(*http.Request) {}
 
-// The client waits 3 s for the response header of each request, except for a watch. On slowNetwork, "healthy"
-// responds immediately, "late" responds after an hour, "hangs" receives a request but never responds, and "gone"
-// never accepts the connection.
+// If no response header arrives within 3 s, the client tries the next endpoint, unless the request is a write that
+// has already been sent. A watch has no such timeout.
+//
+// The host name tells slowNetwork how to behave: "healthy" responds immediately, "late" responds after an hour,
+// "hangs" receives a request but never responds, and "gone" never accepts the connection.
 func TestHeaderTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		keys := func(endpoints ...string) KeysAPI {

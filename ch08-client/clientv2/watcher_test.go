@@ -180,8 +180,8 @@ func TestAWatchThatAlwaysEndsIsRetriedWithPauses(t *testing.T) {
 	})
 }
 
-// The value that Follow returns reads a directory and then watches it. When the server no longer has the events
-// that the watch needs (error 401), Next returns the current state of the directory instead, and watches from
+// After a call to Follow, Next first returns the state of a directory, and then each change to it. If the server no
+// longer has the events that the watch needs (error 401), Next returns the current state again, and watches from
 // there.
 func TestFollowReadsTheStateAgainAfterLostEvents(t *testing.T) {
 	const state = `{"action":"get","node":{"key":"/d","dir":true,"nodes":[{"key":"/d/a","value":"1"}]}}`

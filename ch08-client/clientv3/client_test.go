@@ -87,9 +87,11 @@ func unusedAddress(t *testing.T) string {
 	return loopback.Free(t)
 }
 
-// The server fails the first two calls with err, so a call that is retried succeeds at the third attempt. The
-// columns after err say whether retries are disabled, whether the call is a read, how many calls the server
-// should receive, and whether the caller should succeed.
+// A read is retried after a temporary error, unless retries are disabled. A write that may have taken effect is
+// never retried. The server fails the first two calls, so a retried call succeeds at the third attempt.
+//
+// Each row has the server's error, whether retries are disabled, whether the call is a read, how many calls the
+// server should receive, and whether the caller should succeed.
 func TestReadsAreRetriedAndWritesAreNot(t *testing.T) {
 	for _, c := range []struct {
 		name      string
@@ -125,8 +127,8 @@ func TestReadsAreRetriedAndWritesAreNot(t *testing.T) {
 	}
 }
 
-// The server refuses a write if the users or roles change between checking and applying it. That can
-// happen several times in a row, and also to a client that is known by its certificate and has no token.
+// The server refuses a write if the users or roles change between checking and applying it. The client must retry,
+// even if that happens three times in a row, and even though it has no token to renew.
 func TestAWriteIsRetriedWhileThePermissionsKeepChanging(t *testing.T) {
 	k := &unreliableKV{err: rpctypes.ErrGRPCAuthOldRevision}
 	k.failures.Store(3)
@@ -165,6 +167,7 @@ func TestRetriesCanBeDisabled(t *testing.T) {
 	require.Equal(t, codes.Unavailable, status.Code(err), "the call fails immediately, not when its context expires")
 }
 
+// A client cannot be created without endpoints, or with both a user name and a token.
 func TestInvalidConfigs(t *testing.T) {
 	_, err := New(Config{})
 	require.Equal(t, ErrNoAvailableEndpoints, err)
@@ -174,6 +177,7 @@ func TestInvalidConfigs(t *testing.T) {
 	require.Equal(t, ErrMutuallyExclusiveCfg, err)
 }
 
+// A Config can be decoded from JSON, in which a duration is a number of nanoseconds.
 func TestAConfigFromJSON(t *testing.T) {
 	var cfg Config
 	require.NoError(t, json.Unmarshal([]byte(`{"endpoints": ["a:1", "b:1"], "dial-timeout": 5000000000, "username": "al"}`), &cfg))
@@ -220,6 +224,7 @@ func TestCloseEndsWaitingCalls(t *testing.T) {
 	require.ErrorIs(t, err, context.Canceled)
 }
 
+// NewCtxClient returns a client that connects to nothing. Endpoints and SetEndpoints must still work on it.
 func TestAClientWithoutAConnectionHasEndpoints(t *testing.T) {
 	c := NewCtxClient(t.Context())
 	defer c.Close()

@@ -196,6 +196,7 @@ func TestTheEmptyKeyInANamespaceStandsForThePrefix(t *testing.T) {
 	require.Equal(t, rpctypes.ErrEmptyKey, err)
 }
 
+// The key "users/1" does not belong to the service "orders", so adding it fails with the gRPC code InvalidArgument.
 func TestAnInvalidEndpointUpdateHasAStatusCode(t *testing.T) {
 	orders := must(endpoints.NewManager(connect(t, clientv3.Config{}), "orders"))
 	err := orders.AddEndpoint(t.Context(), "users/1", endpoints.Endpoint{Addr: "a:1"})
@@ -222,8 +223,9 @@ func TestAnOrphanedSessionCanLockWhileItsLeaseExists(t *testing.T) {
 	require.Equal(t, rpctypes.ErrLeaseNotFound, session.Close())
 }
 
-// After an outage, a client may have stopped renewing a lease that the new leader has extended. Orphan simulates
-// that. The lease still exists, so the waiting session must get the lock.
+// A session that is waiting for a lock must still get it after its renewals have stopped, as long as its lease
+// exists. This can happen after an outage, when the client has given up on a lease that the new leader has
+// extended. The test stops the renewals by calling Session.Orphan.
 func TestAWaiterKeepsItsPlaceAfterItsRenewalsHaveStopped(t *testing.T) {
 	client := connect(t, clientv3.Config{})
 	owner := concurrency.NewMutex(must(concurrency.NewSession(client)), "lock")

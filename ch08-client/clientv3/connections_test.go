@@ -34,10 +34,11 @@ func (s *fakeStream) Recv() (*int, error) {
 	}
 }
 
-// Five attempts are made to open a stream. The third and the fifth get a response and then break, and the
-// others are refused. The client pauses only after two failures with no response in between, and a stream that
-// breaks counts as a failure. So it pauses before the third and the fifth attempt. C1 to C4 are invariants in
-// connections.go.
+// The client opens a new stream whenever one breaks or cannot be opened. It retries immediately after one failure,
+// and pauses after two in a row (invariant C3 in connections.go).
+//
+// Attempts 1, 2 and 4 are refused. Attempts 3 and 5 get a response, which resets the count, and then break, which
+// counts as a failure. So the client pauses before attempts 3 and 5.
 func TestAStreamThatEndsIsReplaced(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		refused := errors.New("refused")

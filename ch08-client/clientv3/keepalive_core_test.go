@@ -19,9 +19,11 @@ func requireAdvance(t *testing.T, r *renewals, at float64, due, overdue []LeaseI
 	require.Equal(t, overdue, gotOverdue, "overdue at %v s; %s", at, why)
 }
 
-// TestRenewalsOverTime follows lease 7, whose TTL is 9 s. Its only response arrives at 1 s, so the client gives
-// up on it at 11 s, after the TTL and a giveUpDelay of 1 s. The arguments of requireAdvance are the time in
-// seconds, the leases to renew, and the leases to abandon. K1 and K2 are invariants in keepalive_core.go.
+// A lease is renewed immediately, and again a third of its TTL after each response. It is abandoned if the TTL and
+// a further second pass without another response (invariants K1 and K2 in keepalive_core.go). Here the TTL is 9 s,
+// and the only response arrives at 1 s.
+//
+// The arguments of requireAdvance are the time in seconds, the leases to renew, and the leases to abandon.
 func TestRenewalsOverTime(t *testing.T) {
 	r, lease := newRenewals(6*time.Second), []LeaseID{7} // 6 s is the timeout for a first response.
 	r.add(7, second(0))
@@ -59,8 +61,8 @@ func TestALeaseWithoutResponsesIsAbandoned(t *testing.T) {
 	requireAdvance(t, r, 11, nil, []LeaseID{2, 3}, "K3: a second reader does not extend the time")
 }
 
-// The keeper learns of a KeepAlive call and of the cancellation of its context in separate messages, and
-// the cancellation may arrive first.
+// The goroutine that renews leases may learn that a KeepAlive call was canceled before it learns of the call
+// itself. It must then close the call's channel, and not start renewing the lease.
 func TestAKeepAliveCanceledEarlyIsNotStarted(t *testing.T) {
 	k := &keeper{table: newRenewals(time.Second), readers: map[LeaseID][]*leaseReader{}}
 	ctx, cancel := context.WithCancel(t.Context())

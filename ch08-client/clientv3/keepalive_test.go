@@ -60,8 +60,8 @@ func clientOf(t *testing.T, lessor *slowLessor) *Client {
 	})
 }
 
-// The member needs 15 s to renew all leases once, which is longer than the 6 s that the client waits for a
-// first response. The client must not give up on any lease, because the member keeps responding for the others.
+// The client must not give up on a lease while the member is still responding to the renewals of other leases. Here
+// the member needs 15 s to renew all leases once, although the client normally waits only 6 s for a first response.
 // K1 and K3 are invariants in keepalive_core.go.
 func TestManyLeasesAreKeptAlive(t *testing.T) {
 	leases := 300

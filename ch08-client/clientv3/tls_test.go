@@ -215,7 +215,8 @@ func TestEachEndpointMayHaveItsOwnCertificate(t *testing.T) {
 	require.LessOrEqual(t, one.calls.Load(), before+1, "one call may have been on its way to the removed endpoint")
 }
 
-// A server may require the certificate of its client.
+// The client presents the certificate in its Config. A server that requires one accepts the call only if the
+// certificate comes from an authority that the server trusts.
 func TestAClientPresentsItsCertificate(t *testing.T) {
 	ca, other := newAuthority(t), newAuthority(t)
 	for name, c := range map[string]struct {

@@ -151,16 +151,15 @@ func hangUp(l net.Listener) {
 	}
 }
 
-// gRPC reconnects soon after a failure. A call that times out during the new attempt reports the earlier
-// failure, unless the new attempt has already made more progress. The steps are, in order, StepResolve,
-// StepConnect, StepTLS and StepHTTP2. The method failed takes the step that was in progress, followed by the
-// step to blame.
+// gRPC reconnects soon after a failure. A call that times out during the new attempt reports the earlier failure,
+// unless the new attempt has already made more progress. The steps are, in order, StepResolve, StepConnect, StepTLS
+// and StepHTTP2.
 func TestAFailureIsReportedUntilAnAttemptGetsFurther(t *testing.T) {
 	r := newAttempts()
 	says := func() string { return r.describe([]string{"m1", "never tried"})[0].Error() }
 	r.begin("m1", StepConnect)
 	require.Equal(t, "m1: TCP: no answer in time", says())
-	r.failed("m1", StepTLS, StepTLS, ErrNoTLS)
+	r.failed("m1", StepTLS, StepTLS, ErrNoTLS) // The first step was in progress, and the second is to blame.
 	for _, again := range []Step{StepResolve, StepConnect, StepTLS} {
 		r.begin("m1", again)
 		require.ErrorContains(t, ErrNoTLS, strings.TrimPrefix(says(), "m1: TLS: "))

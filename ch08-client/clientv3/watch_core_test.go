@@ -42,9 +42,11 @@ func starts(requests []*pb.WatchRequest) (revs []int64) {
 	return revs
 }
 
-// A watch from revision 5 gets events for revisions 5 and 8. Then the stream breaks, so the watch resumes at 9,
-// and a repeated event for revision 8 is dropped. The first argument of created and events is the watch ID,
-// which is 0 on the first stream and 3 on the second. The other arguments are revisions.
+// After its stream breaks, a watch resumes after the last revision that it has reported, and drops repeated events.
+// Here it has reported revisions 5 and 8, so it resumes at 9.
+//
+// The helpers created(id, rev) and events(id, revs...) build the server's responses. The watch has the ID 0 on the
+// first stream, and 3 on the second.
 func TestWorkedExample(t *testing.T) {
 	c := newWatchCore()
 	w := newWatchState(OpWatch("k", WithRev(5)))
@@ -81,7 +83,8 @@ func TestAWatchFromNowOnResumesWhereItWasCreated(t *testing.T) {
 
 // A progress notification for one watch moves the revision at which that watch resumes. A notification for all
 // watches is reported to each, but moves none. So the first watch still resumes at 5, and the second after 25.
-// The first argument of created and events is the watch ID, and the second is a revision.
+//
+// The helpers created(id, rev) and events(id, revs...) build the server's responses.
 func TestProgressMovesTheResumePointOfItsWatchOnly(t *testing.T) {
 	c := newWatchCore()
 	c.add(newWatchState(OpWatch("a", WithRev(5))))
@@ -102,9 +105,10 @@ func TestProgressMovesTheResumePointOfItsWatchOnly(t *testing.T) {
 	require.Equal(t, []int64{5, 26}, starts(c.requests()))
 }
 
-// Revision 6 has two events, and the first arrives in a fragment. The stream breaks before the rest arrives, so
-// the client drops the fragment and resumes at 5. On the new stream, it joins the fragment with the rest. The
-// first argument of created and events is the watch ID, and the others are revisions.
+// The client holds back a fragment until the rest of the response arrives, and discards it if the stream breaks
+// first. Here revision 6 has two events, of which the first arrives in a fragment.
+//
+// The helpers created(id, rev) and events(id, revs...) build the server's responses.
 func TestFragmentsAreJoinedAndDroppedWhenTheStreamBreaks(t *testing.T) {
 	c := newWatchCore()
 	c.add(newWatchState(OpWatch("k", WithRev(5), WithFragment())))
@@ -143,8 +147,10 @@ func TestRefusedCreationsAreMatchedByOrder(t *testing.T) {
 	require.Same(t, d, reports[0].to)
 }
 
-// The caller cancels a watch before the server has confirmed it with the ID 7. The client then sends the
-// cancellation, and reports nothing to the caller. The second argument of created and events is a revision.
+// If the caller cancels a watch before the server has confirmed it, the client sends the cancellation as soon as it
+// learns the watch's ID. It reports nothing to the caller.
+//
+// The helpers created(id, rev) and events(id, revs...) build the server's responses.
 func TestAWatchCanceledEarlyIsCanceledOnceItIsCreated(t *testing.T) {
 	c := newWatchCore()
 	w := newWatchState(OpWatch("k"))

@@ -12,10 +12,8 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// The scene resumes a watch after its stream breaks. Its picture draws each stream as a band, with the fate of
-// each revision: the first stream delivers revision 2 and loses revision 3, which the second stream then
-// delivers. The changes at the start revisions of the two bands must be exactly the events that the scene
-// prints.
+// A scene's picture must show the same events that the scene prints. In this scene, a watch's first stream delivers
+// revision 2 and loses revision 3, which a second stream then delivers. The picture draws each stream as a band.
 func TestThePictureShowsTheEventsThatTheCallerGets(t *testing.T) {
 	var printed strings.Builder
 	var picture lang.Picture
@@ -26,6 +24,7 @@ func TestThePictureShowsTheEventsThatTheCallerGets(t *testing.T) {
 	require.Equal(t, map[int64]string{2: "delivered", 3: "lost"}, last.Bands[0].Fates)
 	require.Equal(t, map[int64]string{3: "delivered"}, last.Bands[1].Fates)
 
+	// Each stream delivers exactly one event, which is at the revision where its band starts.
 	var drawn []string
 	for _, stream := range last.Bands {
 		drawn = append(drawn, fmt.Sprintf("event %s, revision %d", last.Changes[stream.From], stream.From))

@@ -49,6 +49,7 @@ func puts(n int, prefix string) []*pb.RequestOp {
 	return ops
 }
 
+// A range request is refused if it has no key, or if its sort order or sort target is unknown.
 func TestCheckRange(t *testing.T) {
 	for _, c := range []struct {
 		name string
@@ -68,6 +69,8 @@ func TestCheckRange(t *testing.T) {
 	}
 }
 
+// A put or a delete is refused if it has no key. A put is also refused if it gives a value or a lease while asking
+// to keep the current one.
 func TestCheckPutAndDelete(t *testing.T) {
 	k := []byte("k")
 	for _, c := range []struct {
@@ -90,10 +93,11 @@ func TestCheckPutAndDelete(t *testing.T) {
 	require.NoError(t, checkDeleteRequest(&pb.DeleteRangeRequest{Key: k, RangeEnd: []byte("a")}))
 }
 
-// The expected errors are those that etcd 3.4.23 returns, except in the rows marked "stricter". Those rows
-// write a key twice in a way that etcd 3.4.23 misses. The arguments of del are a key and a range end: "" means
-// that key alone, and "\x00" means no upper bound. The limit is 128 operations, and a nested transaction gets
-// what its parent has not used.
+// A transaction is refused if it could write a key twice, has an invalid operation, or has more than 128
+// operations. A nested transaction may use what its parent has left of that limit. The errors are those of etcd
+// 3.4.23, except in the rows marked "stricter", which that version accepts.
+//
+// In del(key, end), an empty end means that key alone, and "\x00" means no upper bound.
 func TestCheckTxn(t *testing.T) {
 	tooMany, dup, noKey := rpctypes.ErrGRPCTooManyOps, rpctypes.ErrGRPCDuplicateKey, rpctypes.ErrGRPCEmptyKey
 	emptyCompare := []*pb.Compare{{}}

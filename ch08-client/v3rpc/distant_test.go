@@ -17,8 +17,8 @@ import (
 // The tests in this file run in virtual time, where computing takes no time at all. The duration of a
 // call therefore shows exactly how many round trips between the members it needs.
 
-// A stream renews its leases one after another, so a renewal must not wait for other members. With a round trip
-// of 20 ms between members, 600 such renewals would take 12 s, which is longer than the TTL. See A7 in
+// A stream renews its leases one after another, so a renewal must not wait for other members. If each of the 600
+// renewals here waited for a round trip of 20 ms, they would take 12 s, which is longer than the TTL. See A7 in
 // final/REGRESSIONS.md.
 func TestRegression_A7_OneStreamKeepsHundredsOfLeasesAlive(t *testing.T) {
 	const leases, ttl = 600, 10

@@ -72,6 +72,8 @@ func callContext(with ...string) context.Context {
 	return metadata.NewIncomingContext(context.Background(), metadata.Pairs(with...))
 }
 
+// A call is rejected if its metadata has hasleader=true and there is no leader, or if the member is a learner and
+// learners do not serve the method.
 func TestInterceptorAdmitsCalls(t *testing.T) {
 	for _, c := range []struct {
 		name            string

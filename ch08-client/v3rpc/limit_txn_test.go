@@ -94,8 +94,8 @@ func TestInvalidEncodingsCannotHideTheirDepth(t *testing.T) {
 	}
 }
 
-// A request of two megabytes with a quarter of a million levels, or a million compares, is refused
-// like any transaction with too many operations, and is not decoded.
+// A transaction that is too deep or too wide must be refused without being decoded, even if it takes up two
+// megabytes. A transaction that is exactly at a limit must be accepted and decoded.
 func TestTooManyOperationsAreRefusedBeforeDecoding(t *testing.T) {
 	deep := nested(260_000)
 	require.Greater(t, len(deep), 2_000_000)

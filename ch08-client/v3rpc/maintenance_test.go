@@ -63,8 +63,8 @@ func TestSnapshot(t *testing.T) {
 	require.NoError(t, store.Close())
 }
 
-// The call always goes to member 1. Each row has the ID of the member that should
-// take over, followed by the ID of the current leader.
+// MoveLeader succeeds only if it is sent to the leader and its target is a member. Every call here goes to member
+// 1, which is a follower in the last row, because member 9 leads.
 func TestMoveLeader(t *testing.T) {
 	b := newTestServer(t, nil)
 	maintenance := stub.NewMaintenanceClient(b.dial())

@@ -26,8 +26,8 @@ func sleepingService(service string, d time.Duration) grpc.ServiceDesc {
 		}}}}
 }
 
-// A call is logged if its duration (takes) exceeds the threshold (slow), except for calls such as Lock that are
-// meant to wait. An empty want means that no warning is expected.
+// A call that takes longer than the threshold causes a warning, unless it is meant to wait, as Lock is. The
+// warning must not reveal the request or the response. Rows with an empty "want" expect no warning.
 func TestSlowCallsAreLogged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for _, c := range []struct {

@@ -81,7 +81,8 @@ func deletes(from, end, key string) bool {
 	return from <= key && key < end
 }
 
-// A transaction is refused exactly if one of its executions writes a key twice.
+// checkOverlaps must refuse a transaction if some path through its nested branches writes a key twice, and must
+// accept every other transaction.
 func TestOverlapIsFoundOnEveryPath(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r := &pb.TxnRequest{Success: drawOps(t, 2)}

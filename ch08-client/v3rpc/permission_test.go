@@ -91,9 +91,9 @@ func TestRegression_A1_PermissionIsCheckedForTheWatchedInterval(t *testing.T) {
 	}
 }
 
-// The test defines one method for each rule about who may call it, and calls each with four different tokens.
-// The user al is an ordinary user. A method without a rule must cause a panic. A3 in final/REGRESSIONS.md
-// describes the bug that this test guards against.
+// The interceptor must admit only the callers that a method's rule allows, and must pass their token to the
+// handler. A method without a rule must cause a panic. The user "al" is an ordinary user. A3 in
+// final/REGRESSIONS.md describes the bug that this test guards against.
 func TestEachKindOfCallerIsChecked(t *testing.T) {
 	g := newInterceptor(&member{leader: 1}, testAccounts{}, newStreamEnds(&member{leader: 1}, nil, nil, 0))
 	g.mayCall = map[string]caller{

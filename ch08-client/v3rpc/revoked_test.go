@@ -76,9 +76,9 @@ func isRefusal(err error) bool {
 	return false
 }
 
-// The log entries of the calls in unnamedCalls have no user name, or one that etcd 3.4 does not check. The
-// member must therefore check the caller before it proposes them. It must refuse every call once the user is
-// deleted, and the calls that need root (d.root) as soon as the user has lost that role.
+// A member must refuse every call in unnamedCalls once the caller's user is deleted. It must refuse those that
+// need root as soon as the user has lost that role. The member has to check when it receives such a call, because
+// etcd 3.4 does not check the caller when it applies the log entry.
 func TestCallsWithoutAUserNameAreRefusedAfterARevocation(t *testing.T) {
 	inLateCluster(t, func(t *testing.T, c *cluster) {
 		a := newAccounts(t, c)

@@ -24,10 +24,12 @@ type step struct {
 	want    []string
 }
 
-// Each step is a request and the expected responses, in which "PUT a@6 was@5" is a put at revision 6 whose
-// previous value is from revision 5. The responses were recorded from etcd 3.4.23, after six puts of a (revisions
-// 2 to 7), one put of b (revision 8) and a compaction at revision 4. Comments mark the rows in which our server
-// differs. W3 and W7 are bugs in final/REGRESSIONS.md.
+// Our server must respond to each series of watch requests as etcd 3.4.23 did, except where a comment marks a
+// difference. The store has six puts of "a" (revisions 2 to 7) and one put of "b" (revision 8), and is compacted
+// at revision 4.
+//
+// In a response, "PUT a@6 was@5" is a put at revision 6 whose previous value is from revision 5. W3 and W7 are
+// bugs in final/REGRESSIONS.md.
 func TestWatchConversations(t *testing.T) {
 	a, compacted := []byte("a"), "id=0 rev=0 canceled compact=4"
 	watch := func(r *pb.WatchCreateRequest) *pb.WatchRequest {
@@ -176,8 +178,8 @@ func TestRegression_W1_ProgressComesAfterTheEvents(t *testing.T) {
 	b.requireGuarantees(mvcctest.Watch{Key: []byte("a"), StartRev: rev + 1, Through: rev + 50}, stream)
 }
 
-// The first three watchers get the IDs 0, 1 and 2. A notification has only a watcher's ID and the revision of the
-// store, which stays at 1.
+// Of the first three watchers, only the last one (ID 2) may get progress notifications. A notification has only
+// the watcher's ID and the revision of the store, which stays at 1.
 func TestProgressNotifyGoesToIdleWatchersThatRequestedIt(t *testing.T) {
 	b := newTestServer(t, func(_ *testServer, s *watchServer) { s.progressInterval = 5 * time.Millisecond })
 	c := b.watch(t.Context())
@@ -248,8 +250,8 @@ func TestRegression_W8_FragmentsStayTogether(t *testing.T) {
 	require.LessOrEqual(t, parts[2], 4, "without the option there are no fragments")
 }
 
-// Each event takes 10 bytes and the rest of the response takes 5, so a response with three events has 35 bytes.
-// Each row has the number of events, the number that should fit, and the size limit.
+// fittingEvents returns how many events fit into a response that stays below the size limit, but always at least
+// one. Here each event takes 10 bytes and the rest of the response takes 5, so three events need 35 bytes.
 func TestFittingEvents(t *testing.T) {
 	ten := mvcc.Event(make([]byte, 8)) // takes up 10 bytes in a response
 	for _, c := range []struct {
@@ -363,8 +365,8 @@ func TestStreamsWithoutLeaderEnd(t *testing.T) {
 	require.Equal(t, "id=0 rev=2 PUT a@2", format(patient.recv()))
 }
 
-// A slow client does not delay others, uses no more memory than its outbox, and misses no event when
-// it reads again.
+// A client that stops reading does not delay another client. The server stops queuing events for it when its
+// outbox is full, but the client misses none of them once it reads again.
 func TestASlowClientDelaysOnlyItself(t *testing.T) {
 	b := newTestServer(t, nil)
 	slow, quick := b.watch(t.Context()), b.watch(t.Context())
@@ -392,8 +394,8 @@ func backlogOf(b *testServer, c *client, n int) {
 	c.recv()
 }
 
-// backlogOf leaves a 1 MiB event waiting for each of 200 watchers on one stream. The server must confirm a new
-// watcher before it has sent all those events.
+// The server must confirm a new watcher without first sending all the events that are waiting on the same stream.
+// Here each of 200 watchers has an event of 1 MiB waiting.
 func TestRequestsDoNotWaitForTheBacklogOfOtherWatchers(t *testing.T) {
 	const watchers = 200
 	b := newTestServer(t, nil)
@@ -408,8 +410,8 @@ func TestRequestsDoNotWaitForTheBacklogOfOtherWatchers(t *testing.T) {
 	require.Less(t, events, watchers, "the new watcher was confirmed only after the whole backlog")
 }
 
-// backlogOf leaves a 1 MiB event waiting for each watcher, and only a few of them fit into the connection's
-// buffers. Once the server has confirmed a cancellation, it must not send that watcher's event.
+// Once the server has confirmed a cancellation, it must not send an event that was still waiting for that watcher.
+// Here each watcher has an event of 1 MiB waiting, and only a few of them fit into the connection's buffers.
 func TestACanceledWatcherGetsNothingFromTheBacklog(t *testing.T) {
 	const watchers = 50
 	b := newTestServer(t, nil)
@@ -475,8 +477,8 @@ func TestADisconnectRemovesTheClientsWatchers(t *testing.T) {
 	require.Equal(t, before, value(watchFailures.receive), "disconnecting is not a failure")
 }
 
-// For each configured interval of progress notifications, the map gives the interval that is used. Zero selects
-// the default, and the minimum is 100 ms.
+// The interval between progress notifications is raised to at least 100 ms. Zero selects the default of 10
+// minutes.
 func TestProgressIsNotSentTooOften(t *testing.T) {
 	for wanted, interval := range map[time.Duration]time.Duration{
 		0: 10 * time.Minute, time.Millisecond: 100 * time.Millisecond, time.Hour: time.Hour,

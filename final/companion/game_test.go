@@ -7,7 +7,8 @@ import (
 	"github.com/stretchr/testify/assert"
 )
 
-// In each case, the field "after" marks a place in the page, and "want" must occur somewhere beyond that place.
+// Each of these pages must link to the game or mention it. The text "want" must occur somewhere beyond the marker
+// "after" in the page.
 func TestPagesLeadToTheGame(t *testing.T) {
 	for _, c := range []struct{ page, after, want string }{
 		{"/en/playground", "<nav", `href="/en/game"`},

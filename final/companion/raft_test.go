@@ -186,8 +186,10 @@ func TestBothEnginesSurviveTheCrashOfTheirLeader(t *testing.T) {
 	}
 }
 
-// The parameter "do" lists acts, which are commands that the reader adds to a run. For example, "1+crash+2" crashes
-// S2 after the first move. The error must stay short even if the query is huge.
+// An invalid query for a run must get status 400 and an error that stays short, even if the query is huge.
+//
+// The parameter "do" lists acts, which are commands that the reader adds to a run. For example, "1+crash+2"
+// crashes S2 after the first move.
 func TestABadRunIsRefused(t *testing.T) {
 	for query, want := range map[string]string{
 		"scene=../go.mod":                        "no scene",

@@ -170,8 +170,8 @@ func TestGoBlocksHaveSyntaxColors(t *testing.T) {
 	assert.NotContains(t, markdown("```text\n"+source+"\n```"), "<b>")
 }
 
-// Each key is a fenced code block: its language, which may be empty, a newline, and its content. The value says
-// whether the block must be shown as a command.
+// A fenced code block is shown as a command if it holds a shell command, but not if it holds output or Go source.
+// Each key of the map has the block's language, which may be empty, then a newline and the block's content.
 func TestCommandsAreToldApartFromOutput(t *testing.T) {
 	for block, want := range map[string]bool{
 		"\ngo test ./...": true, "try\ngo run ./labs": true, "sh\netcdctl get k": true,

@@ -32,6 +32,8 @@ func TestTheSearchIndexHasEveryKindOfEntry(t *testing.T) {
 	}
 }
 
+// A walk opens with questions, each of which may end by saying in parentheses where it is answered. answerOf must
+// turn that into the anchor of the section, in English and in Chinese, or return "" if no section is named.
 func TestAQuestionLeadsToItsAnswer(t *testing.T) {
 	for question, anchor := range map[string]string{
 		"Why? (stops 5 and 6)": "#stop5", "為什麼？（第3至5站）": "#stop3", "Why (Figure 8)?": "",

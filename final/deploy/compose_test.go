@@ -29,7 +29,10 @@ func resolveCompose(t *testing.T, state string) (file composeFile) {
 	return file
 }
 
-// Compose validates and resolves the file. It cannot start anything without Docker's engine, so the test
+// The members in the Compose file must form a cluster, and keep its data when their containers are recreated. If
+// two of them lose their volumes, they must exit instead of starting an empty cluster.
+//
+// Compose only validates and resolves the file here. It cannot start anything without Docker's engine, so the test
 // starts the members with podman.
 func TestComposeMembers(t *testing.T) {
 	file := resolveCompose(t, "new") // The argument is CLUSTER_STATE, which is set only for the first start.

@@ -39,8 +39,8 @@ func TestTheImage(t *testing.T) {
 		"process 1 must exit on SIGTERM, so that SIGKILL is not needed")
 }
 
-// The unit refers to programs in /usr/local/bin, so the test mounts them there in a separate mount
-// namespace.
+// systemd-analyze must find nothing wrong with etcd.service. That file refers to programs in /usr/local/bin, so the
+// test mounts our programs there, in a separate mount namespace.
 func TestSystemdAcceptsTheUnit(t *testing.T) {
 	const verify = `mount --bind "$0" /usr/local/bin && systemd-analyze verify ./etcd.service 2>&1`
 	require.Empty(t, outputOf(t, "unshare", "--mount", "sh", "-c", verify, staticPrograms(t)),

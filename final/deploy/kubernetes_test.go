@@ -26,7 +26,7 @@ func TestTheRunbookForKubernetes(t *testing.T) {
 		o.await(o.block("health"))
 		o.await("for p in etcd-0 etcd-1 etcd-2; do ctl $p get first | grep -x " + firstValue + " || exit; done")
 	}
-	o.requireAllUsed()
+	o.requireAllUsed() // Every block of commands on the page must have been run.
 }
 
 func (o *operator) install() {

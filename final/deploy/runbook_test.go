@@ -32,7 +32,7 @@ func TestTheRunbook(t *testing.T) {
 			require.Equal(t, firstValue, r.sh(n, "etcdctl --endpoints $ME get first --print-value-only"))
 		}
 	}
-	r.requireAllUsed()
+	r.requireAllUsed() // Every block of commands on the page must have been run.
 }
 
 func (r *runbook) install() {

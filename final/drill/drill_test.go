@@ -155,6 +155,7 @@ func TestADrillFromTheAlertToThePostmortem(t *testing.T) {
 	require.Positive(t, p.Report().Postmortem.Downtime)
 }
 
+// The model solution of each drill must repair the cluster, without losing any write that could have been saved.
 func TestTheModelSolutions(t *testing.T) {
 	testenv.Long(t)
 	forEachDrill(t, ourPrograms(t), player.solve)
@@ -170,6 +171,8 @@ func TestTheDrillsOnEtcd34(t *testing.T) {
 	forEachDrill(t, programs, player.solve)
 }
 
+// The model solution of each drill must also repair a cluster of etcd 3.7, with the etcdctl and etcdutl of that
+// version.
 func TestTheDrillsOnEtcd37(t *testing.T) {
 	testenv.Long(t)
 	folder, err := build(filepath.Join(root, "final/interop/etcd37"), ".", "tool")

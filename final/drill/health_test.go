@@ -32,12 +32,13 @@ func healthyCluster() observation {
 	return o
 }
 
-// Each case spoils m3 in one way, and its key is a part of the sentence that must describe the problem. A healthy
-// database is at exactly 80% of its quota, so one more byte makes it nearly full.
+// A drill must notice and describe a problem even if only one member has it. Each case gives m3 one problem, and
+// the map's key is a part of the expected description.
 func TestEveryProblemOfAMemberKeepsTheIncidentOpen(t *testing.T) {
 	_, hasProblem := healthyCluster().problem()
 	require.False(t, hasProblem)
 
+	// In healthyCluster, each database is at exactly 80% of its quota, so one more byte makes it nearly full.
 	for want, spoil := range map[string]func(m3 *memberView){
 		"The health check fails for m3.":      func(m3 *memberView) { m3.status = nil },
 		"There is no leader for m3.":          func(m3 *memberView) { m3.status.Leader = 0 },

@@ -126,7 +126,9 @@ var mistakes = []struct {
 	}},
 }
 
-// Each row of mistakes applies a tempting or careless repair to a drill, and checks how the drill judges it.
+// A drill must not accept a careless repair as a good one. For example, it stays open if the repair does not work,
+// and its postmortem reports writes that were lost needlessly. Each row of the mistakes table tries one repair and
+// checks the outcome.
 func TestTemptingRepairs(t *testing.T) {
 	testenv.Long(t)
 	for _, mistake := range mistakes {

@@ -352,8 +352,8 @@ func (j *certificateJudge) dials(t *testing.T, shown tls.Certificate) bool {
 	}
 }
 
-// All members share one wildcard certificate, as is usual in a Kubernetes StatefulSet. Two of the three
-// members are ours, so there is no majority without one of them.
+// A cluster must become healthy when all members share one wildcard certificate, as is usual in a Kubernetes
+// StatefulSet. Two of the three members are ours, so every majority includes our server.
 func TestAClusterWithOneWildcardCertificate(t *testing.T) {
 	testenv.Long(t)
 	t.Parallel()

@@ -26,10 +26,10 @@ import (
 // take a snapshot.
 const missedEntries = 5300
 
-// While a member is down, the others write more entries than their logs keep. The leader, which is of the other
-// kind, therefore has to send it a snapshot. Afterward the member must have the same data as the others, even after
-// another kill and restart. The snapshot also carries the permissions that changed in the meantime, so the member
-// must refuse what a user may no longer do (regression S17 in final/REGRESSIONS.md).
+// Our server must accept a snapshot from Debian's etcd, and vice versa. While a member is down, the others write
+// more entries than their logs keep, so the leader has to send it a snapshot. Afterward the member must have the
+// same v3 and v2 data as the others, even after another kill and restart. It must also enforce the permissions that
+// changed while it was down (regression S17 in final/REGRESSIONS.md).
 func TestMembersAcceptSnapshotsFromTheOtherServer(t *testing.T) {
 	reference(t)
 

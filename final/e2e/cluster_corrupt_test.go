@@ -13,10 +13,9 @@ import (
 	"insideetcd/final/localcluster"
 )
 
-// TestAMemberWithChangedDataDoesNotServe changes one value in the database of a stopped member, first one of ours,
-// then one of Debian's. With the initial corruption check, the member compares its data with the others' and does
-// not serve. The test forces early snapshots, because at that point Debian's etcd knows only the members that are
-// listed in a snapshot.
+// With the initial corruption check, a member whose data differs from the others' must refuse to serve. The test
+// changes one value in the database of a stopped member, first one of ours, then one of Debian's. It forces early
+// snapshots, because Debian's etcd compares its data only with the members that are listed in its snapshot.
 func TestAMemberWithChangedDataDoesNotServe(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, "ood", "--snapshot-count", "2") // m1 and m2 are ours, and m3 is Debian's.

@@ -72,10 +72,10 @@ func (c *testCluster) alarm(via, of *localcluster.Member, action pb.AlarmRequest
 	require.NoError(c.t, err)
 }
 
-// The test sends each transaction in the table hostile through Debian's member ("there"), and then through ours
-// ("here"), both with and without a NOSPACE alarm. The status codes must be equal unless the row names a
-// difference, in which case only ours refuses the transaction as invalid. After each transaction, all members must
-// hold the same data.
+// Unusual or invalid transactions must leave all members of a mixed cluster with the same data, with or without a
+// NOSPACE alarm. The test sends each transaction through Debian's member ("there"), and then through ours ("here").
+// The status codes must be equal unless the row names a difference, in which case only our member refuses the
+// transaction as invalid.
 func TestHostileEntries(t *testing.T) {
 	reference(t)
 	t.Parallel()

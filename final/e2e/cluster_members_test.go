@@ -17,7 +17,8 @@ import (
 
 // In a mixed cluster, Debian's etcdctl adds one of Debian's servers and one of ours as learners, promotes them, and
 // removes them again. Each promotion goes through a follower that runs a different server than the leader. After
-// every step, all members must have the same member list and the same keys.
+// every step, all members must have the same member list and the same keys. A removed member must log that it was
+// removed, and exit with status 0.
 func TestMembersAreAddedAndRemoved(t *testing.T) {
 	reference(t)
 	t.Parallel()

@@ -20,8 +20,8 @@ func startShell(t *testing.T, script string) *conversation {
 	return c
 }
 
-// The script echoes each line of its input. When the input is closed, it writes to stderr, prints "end"
-// without a newline (shown as ⏎) and exits with status 3.
+// A conversation sends lines to a running program and receives its replies. The method finish closes the input, and
+// returns the remaining output, stderr and the exit status. The sign ⏎ marks a missing final newline.
 func TestConversationWithAProgram(t *testing.T) {
 	ctx := t.Context()
 	c := startShell(t, `while read line; do echo "<$line>"; done; echo last >&2; printf end; exit 3`)
@@ -35,6 +35,8 @@ func TestConversationWithAProgram(t *testing.T) {
 	require.Equal(t, "end⏎\nstderr: last\n[exit 3]\n", text)
 }
 
+// Waiting for the output of a program must not hang. The method recv returns when the program exits before it has
+// printed enough lines, and fails if the context is canceled while the program is silent.
 func TestConversationThatEndsEarlyOrIsSilent(t *testing.T) {
 	early := startShell(t, "echo 1; exit 0")
 	text, err := early.recv(t.Context(), 2)

@@ -60,7 +60,8 @@ func bothServers(t *testing.T, test func(t *testing.T, binary string)) {
 	}
 }
 
-// TestDiagnoseOneMember causes each failure of a single member that diagnose knows.
+// For each failure of a single member, "etcdctl diagnose" must name the step that fails, say what it saw, and give
+// advice. For a healthy member it must report no failure.
 func TestDiagnoseOneMember(t *testing.T) {
 	bothServers(t, func(t *testing.T, binary string) {
 		s, err := NewServer(binary, t.TempDir(), Options{Flags: []string{"--quota-backend-bytes", "200000"}})

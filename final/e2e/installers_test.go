@@ -134,8 +134,8 @@ func TestKubeadmsStaticPod(t *testing.T) {
 	}
 }
 
-// A kubelet restarts a pod whose liveness probe fails. A restart does not help when the majority is
-// lost, so the remaining member reports that it is live but not ready.
+// When the majority is lost, the remaining member must report that it is live but not ready. If its liveness probe
+// failed, the kubelet would restart it, which would not help.
 func TestKubeadmsProbesWithoutAMajority(t *testing.T) {
 	ca := testcert.NewCA(t, "etcd-ca")
 

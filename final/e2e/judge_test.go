@@ -50,13 +50,16 @@ func TestJudgeRequiresMarkedStepsToDiffer(t *testing.T) {
 }
 
 // A line that begins with "=" gives text that a step's output must contain, on both servers or on the named one.
-// The second call gets two complaints because neither server prints "yes". The output "newer" is fine, because it
-// contains "new". The third call gets two complaints because "old" and "new" are missing.
+// Judge complains once for each server that does not print its text.
 func TestJudgeRequiresTheExpectedText(t *testing.T) {
 	s := script(t, "etcdctl get a\n= yes\ndiffers: S9\netcdctl get b\n=debian old\n=ours new\n")
 	reasons := map[string]string{"S9": "because"}
 	require.Empty(t, Judge(s, servers(transcriptOf(s, "yes\n", "old\n"), transcriptOf(s, "yes\n", "new\n")), reasons))
+
+	// Neither server prints "yes". The output "newer" is fine, because it contains "new".
 	require.Len(t, Judge(s, servers(transcriptOf(s, "no\n", "old\n"), transcriptOf(s, "no\n", "newer\n")), reasons), 2)
+
+	// Debian's server does not print "old", and ours does not print "new".
 	require.Len(t, Judge(s, servers(transcriptOf(s, "yes\n", "x\n"), transcriptOf(s, "yes\n", "y\n")), reasons), 2)
 }
 

@@ -95,7 +95,8 @@ func TestMasksHideWhatDiffersBetweenServers(t *testing.T) {
 	}
 }
 
-// The column widths of a table depend on the masked values, so tables are compared after squeezeTable.
+// Two tables that differ only in masked values must compare as equal. Longer values also make their columns wider,
+// so squeezeTable has to remove the padding.
 func TestMasksHideTables(t *testing.T) {
 	status := func(rule, head, row string) string { return rule + head + rule + row + rule }
 	narrow := status("+-----------------+-----+\n", "|    ENDPOINT     | ID  |\n", "| 127.0.0.1:23790 | 628ed94ad692e8a1 |  3.4.23 |   25 kB |      true |      false |         2 |         85 |                 85 |        |\n")

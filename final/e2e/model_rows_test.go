@@ -133,8 +133,9 @@ func sameList(a, b []*mvccpb.Event) bool {
 	return true
 }
 
-// rows34 lists the known differences between Debian's etcd and the model, by their IDs in DIFFERS.md. Each history
-// below must provoke one of them. The difference SORT is not in the list, because it makes etcd 3.4 panic.
+// Debian's etcd must really differ from the model in each way that rows34 allows. Each history below provokes one
+// difference, which is named by its ID in DIFFERS.md. The difference SORT is left out, because it makes etcd 3.4
+// panic.
 func TestDebianShowsEachKnownDifference(t *testing.T) {
 	put := func(key string) *pb.RequestOp {
 		return &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: []byte(key)}}}

@@ -75,10 +75,11 @@ func (a v2Answer) String() string {
 	return string(text)
 }
 
-// TestV2ModelAgreesWithDebian tests the model itself, which must give the same responses as etcd.
+// The v2 model is a simple implementation of the v2 API. It must give the same responses to random requests as
+// Debian's etcd.
 func TestV2ModelAgreesWithDebian(t *testing.T) { compareWithV2Model(t, reference(t)) }
 
-// Our server must give the same responses as the model.
+// Our server must give the same responses to random v2 requests as the model, a simple implementation of that API.
 func TestV2ServerAgreesWithModel(t *testing.T) { compareWithV2Model(t, ours(t)) }
 
 // compareWithV2Model runs random histories of the v2 API on the model and on a server.

@@ -28,9 +28,9 @@ func (c *testCluster) weather(clients []string, faults ...storm.Fault) {
 // mixedClients leaves out leases and watches, because a storm would find the bugs that etcd 3.4.23 has there.
 var mixedClients = []string{"put", "txn", "get", "v2"}
 
-// The cluster has one member of ours (o) and two of Debian's (d). The test restarts a leader of each kind, and
-// also partitions a leader of each kind from the other members. Meanwhile, weather runs clients and checks their
-// results against the rules of package storm, such as linearizability.
+// A cluster with one member of ours (o) and two of Debian's (d) must stay consistent when a leader of either kind
+// is restarted or partitioned from the others. The helper c.weather runs clients during these faults, and checks
+// their results against the rules of package storm, such as linearizability.
 func TestMixedClusters(t *testing.T) {
 	reference(t)
 	t.Parallel()
@@ -48,8 +48,8 @@ func TestMixedClusters(t *testing.T) {
 	}})
 }
 
-// TestRollingReplacement replaces Debian's etcd with our server, one member at a time and on the same data
-// directory, and then switches back. Meanwhile, weather runs clients and checks that their results are consistent.
+// Clients must see consistent results while Debian's etcd is replaced with our server, one member at a time and on
+// the same data directory, and then switched back. The helper c.weather runs the clients and checks their results.
 // Afterward all members must also agree on what v2 clients have written, including keys that expire.
 func TestRollingReplacement(t *testing.T) {
 	reference(t)

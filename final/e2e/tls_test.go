@@ -131,7 +131,7 @@ func TestV2UsersAuthenticateWithCertificates(t *testing.T) {
 	for _, name := range []string{"root", "joe", "unknown"} {
 		shown[name] = newIdentity(t, clientCA, name)
 	}
-	// answered repeats a request with the named user's certificate until the member responds with the
+	// This helper repeats a request with the named user's certificate until the member responds with the
 	// given status. It has to retry because the member may be behind.
 	answered := func(m secureMember, status, name, line string) {
 		t.Helper()

@@ -100,15 +100,16 @@ func TestV2UsersInADataDirectory(t *testing.T) {
 var doneBefore = regexp.MustCompile(`^409 .*(already (exists|enabled)|ungranted)`)
 
 // A change to the users through one member takes effect on all members, whether they are ours (o) or Debian's (d).
+//
 // The requests in newV2Cluster create the key /k, a role "reader" that may read it, and root with the password p0.
-// They also enable authentication. The expected response is given as a prefix, so "20" accepts both 200 and 201.
+// They also enable authentication.
 func TestV2UsersInAMixedCluster(t *testing.T) {
 	t.Parallel()
 	reference(t)
 	c := startCluster(t, "odo", "--enable-v2")
-	// answered repeats a request until the member gives the expected response. It has to retry because
-	// the member may be behind or have no leader. It also accepts doneBefore, the conflict that a retry
-	// gets if an earlier attempt has succeeded.
+	// This helper repeats a request until the response begins with want, so "20" accepts both 200 and 201.
+	// It has to retry because the member may be behind or have no leader. It also accepts the conflict
+	// that a retry gets if an earlier attempt has succeeded (doneBefore).
 	answered := func(m *localcluster.Member, want, user, method, path, body string) {
 		t.Helper()
 		what := fmt.Sprintf("%s %s by %q at %s is answered with %s", method, path, user, m.Name, want)

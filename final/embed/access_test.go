@@ -79,11 +79,8 @@ func (w web) enableV2() {
 	w.expect(200, "", "PUT /v2/auth/enable", "")
 }
 
-// Changing the membership must be restricted, because a new member receives all keys and all password
-// hashes.
-//
-// enableV3 returns the tokens of root and of an ordinary user. The v2 requests carry no credentials and get 401.
-// The v3 requests come from the ordinary user and get 403.
+// Once v3 authentication is on, only root may change the membership, because a new member receives all keys and all
+// password hashes. An anonymous v2 request gets 401, and a v3 request with the token of an ordinary user gets 403.
 func TestOnlyRootChangesTheMembersThroughAnyAPI(t *testing.T) {
 	w := newWeb(t)
 	root, other := w.enableV3()
@@ -103,8 +100,8 @@ func TestOnlyRootChangesTheMembersThroughAnyAPI(t *testing.T) {
 // Without authentication, anyone may change the log level. With v2 authentication, only the root user of v2 may do
 // so. Once v3 authentication is on as well, only the token of the v3 root user is accepted.
 //
-// The second argument of expect is a v2 "user:password", a v3 token, or empty for an anonymous request. Both al
-// and other are ordinary users.
+// The second argument of w.expect is a v2 "user:password", a v3 token, or empty for an anonymous request. The login
+// "al:p" and the token in the variable "other" belong to ordinary users.
 func TestOnlyRootChangesTheLogLevel(t *testing.T) {
 	w := newWeb(t)
 	const request, body = "PUT /config/local/log", `{"Level":"ERROR"}`

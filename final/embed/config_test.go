@@ -22,6 +22,8 @@ func TestDefaultsMatchEtcd34(t *testing.T) {
 	require.NoError(t, c.Validate())
 }
 
+// ParseURLs returns the URLs of a comma-separated list, sorted and without duplicates. One invalid URL makes the
+// whole list an error.
 func TestParseURLs(t *testing.T) {
 	for _, c := range []struct {
 		name, in string
@@ -133,8 +135,8 @@ func TestAdvertisedPeerURLsMustMatchTheInitialCluster(t *testing.T) {
 	require.NoError(t, checkNewMember(t, c))
 }
 
-// serverConfig must pass on the settings that the test changes, and also InitialElectionTickAdvance, which is true
-// by default. The first assertion checks another default.
+// Settings in Config must reach the member's configuration, which serverConfig builds. The test also checks two
+// defaults: the interval of progress notifications, and InitialElectionTickAdvance.
 func TestSettingsReachTheMember(t *testing.T) {
 	c := NewConfig()
 	require.Equal(t, 10*time.Minute, c.ExperimentalWatchProgressNotifyInterval)
@@ -151,7 +153,7 @@ func TestSettingsReachTheMember(t *testing.T) {
 // A port that is listed with both http and https is opened only once. Port 0 is an exception, because it
 // stands for a different port each time.
 //
-// For each list of URLs, once has the URLs to listen on, and mixed has the addresses that serve both schemes.
+// Each case lists the expected URLs to listen on, and then the addresses that serve both schemes.
 func TestAPortWithBothSchemesIsOpenedOnce(t *testing.T) {
 	for given, want := range map[string]struct {
 		once  string

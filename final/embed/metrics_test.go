@@ -11,11 +11,11 @@ import (
 	"insideetcd/ch01-intro/support/testenv/loopback"
 )
 
-// A member can have one port for metrics and probes, and another for the HTTP requests of clients. Each
-// port serves only its own paths.
+// A member can have one port for metrics and probes, and another for the HTTP requests of clients. Each port serves
+// only its own paths, and the ordinary client URL then serves only gRPC.
 //
-// Here, watchers is the port for metrics and probes. The host column overrides the Host header. Only the port for
-// clients checks that header against HostWhitelist, and refuses other hosts with 421.
+// The "host" column overrides the Host header. Only the port for clients checks that header against HostWhitelist,
+// and refuses other hosts with 421.
 func TestSeparatePortsForMetricsAndHTTP(t *testing.T) {
 	cfg := config(t.TempDir())
 	cfg.ListenMetricsUrls, cfg.ListenClientHttpUrls = mustURLs("http://127.0.0.1:0"), mustURLs("http://127.0.0.1:0")

@@ -152,9 +152,8 @@ func formatGrowth(small, large float64) string {
 	return cell
 }
 
-// The benchmark is rarely run, so this test checks that all of its parts still work. A dimension is a kind of
-// data, such as keys or leases. The test adds two items of each kind, and then calls every operation, which fails
-// the test if it gets an error.
+// The benchmark is rarely run, so this test checks that all of its parts still work. A dimension is a kind of data,
+// such as keys or leases. After two items of each kind have been added, every operation must run without an error.
 func TestEveryOperationSucceedsInEveryDimension(t *testing.T) {
 	f := newFixture(t, ordinaryUser)
 	for _, d := range dimensions {

@@ -13,9 +13,8 @@ import (
 // for the client itself.
 var packages = []string{"", "/concurrency", "/mirror", "/namespace", "/naming/endpoints", "/naming/resolver"}
 
-// Our client must have every exported name, field and method of the official one, with the same type,
-// except for those that knownDifferences returns. It may have additional names. The map met records which
-// known differences were found, so that an outdated one fails the test.
+// Our client must have every exported name, field and method of the official one, with the same type, apart from
+// the known differences. It may have additional names. The test also fails if a known difference no longer exists.
 func TestV3ProgramsCompileWithTheOtherImport(t *testing.T) {
 	var paths []string
 	for _, p := range packages {

@@ -68,7 +68,9 @@ func connectAs(t *testing.T, p *proxy, header string) (net.Conn, *bufio.Reader) 
 	}
 }
 
-// The proxy is in front of m2, which echoes what it receives. The IDs a1 and a3 belong to m1 and m3.
+// While the link from m1 to m2 is cut, the data of m1 is held back, but that of m3 still arrives. The held data
+// arrives when the link is healed. The proxy is in front of m2, which echoes what it receives. The IDs a1 and a3
+// belong to m1 and m3.
 func TestACutLinkHoldsDataUntilItIsHealed(t *testing.T) {
 	p, links := behindProxy(t)
 	m1, from1 := connectAs(t, p, "X-Server-From: a1")

@@ -29,7 +29,7 @@ var (
 )
 
 // Member m1 is cut off until it is so far behind that it must install a snapshot. Then all members lose power and
-// restart. Meanwhile clients send requests, and simulate fails the test if their history violates a guarantee.
+// restart. Meanwhile clients send requests, and the responses must not violate any of etcd's guarantees.
 func TestAClusterRecoversFromAPartitionAndAPowerCut(t *testing.T) {
 	conditions := Conditions{
 		Members:   3,
@@ -64,7 +64,7 @@ func TestAClusterRecoversFromAPartitionAndAPowerCut(t *testing.T) {
 		}
 		return err
 	})
-	// The function above, which simulate names "script", was the only fault, and the clients made progress.
+	// The function above counts as one fault, named "script". There was no other, and the clients made progress.
 	require.Equal(t, map[string]int{"script": 1}, v.Faults)
 	require.Greater(t, v.Answered, 100)
 }
@@ -72,8 +72,9 @@ func TestAClusterRecoversFromAPartitionAndAPowerCut(t *testing.T) {
 // evidenceVariable is set for the process that runs one seed. It names the directory for the evidence.
 const evidenceVariable = "SIMCLUSTER_EVIDENCE"
 
-// TestSeeds searches for bugs by simulating one cluster for each seed. Each seed runs in a child process, so that a
-// panic in a member fails only that seed. A child gets one thread, which is enough and is much cheaper than several.
+// TestSeeds simulates one cluster with random faults for each seed. No cluster may violate etcd's guarantees. Each
+// seed runs in a child process, so that a panic in a member fails only that seed. A child gets one thread, which is
+// enough and is much cheaper than several.
 func TestSeeds(t *testing.T) {
 	// Only a child process has this variable. It names the directory for the child's log and history.
 	if evidence := os.Getenv(evidenceVariable); evidence != "" {

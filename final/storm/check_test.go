@@ -70,13 +70,9 @@ func (s *story) sendToWatch(r *pb.WatchResponse) {
 	s.watches[0].responses = append(s.watches[0].responses, r)
 }
 
-// Each case continues a history in which the key a was put twice, at revisions 2 and 3. If want is empty, the
-// checker must find nothing. Otherwise, want is a regular expression for the first violation, which must also be
-// able to draw itself.
-//
-// The cases falsify the history by editing its records. Shortening s.operations hides a request but keeps its
-// effect. Requests are one second apart, so s.expire(ttl) grants a lease at 2s and lets it end at 4.001s. A value of
-// the key register starts with the writer's fencing token. The watch has seen revisions 2 and 3, and needs 4 next.
+// The checker must accept correct histories, and name the rule that a falsified history violates. It must also be
+// able to draw the violation. Each case continues a history in which the key "a" was put at revisions 2 and 3, and
+// gives a regular expression for the first violation, or "" if there must be none.
 func TestTheCheckerReportsOnlyRealViolations(t *testing.T) {
 	for name, c := range map[string]struct {
 		play func(*story)
@@ -106,6 +102,7 @@ func TestTheCheckerReportsOnlyRealViolations(t *testing.T) {
 			s.del().response = nil
 			s.get()
 		}, ""},
+		// Shortening s.operations hides a request but keeps its effect.
 		"a write without a response is applied twice": {func(s *story) {
 			s.put("a", "3").response = nil
 			s.put("a", "3")
@@ -128,6 +125,7 @@ func TestTheCheckerReportsOnlyRealViolations(t *testing.T) {
 				Key: []byte("a"), Value: []byte("1"), CreateRevision: 2, ModRevision: 2, Version: 7,
 			}}}
 		}, "linearizable.*expected.*version:1.*got.*version:7"},
+		// Requests are one second apart, so s.expire(ttl) grants a lease at 2s and lets it end at 4.001s.
 		"a lease ends in time": {func(s *story) { s.expire(2) }, ""},
 		"a lease ends early":   {func(s *story) { s.expire(3) }, "lease.*4.001s. It was promised until 5s"},
 		"a key outlives its lease": {func(s *story) {
@@ -138,6 +136,7 @@ func TestTheCheckerReportsOnlyRealViolations(t *testing.T) {
 				end:      time.Hour,
 			})
 		}, "lease.*still has this lease"},
+		// Each value that is put in the register starts with the writer's fencing token.
 		"tokens grow": {func(s *story) {
 			s.put(register, "5 x")
 			s.put(register, "5 y")
@@ -147,6 +146,7 @@ func TestTheCheckerReportsOnlyRealViolations(t *testing.T) {
 			s.put(register, "10 x")
 			s.put(register, "5 y")
 		}, "fencing.*token 5"},
+		// The watch has seen revisions 2 and 3, and needs 4 next.
 		"an event twice": {func(s *story) {
 			s.sendToWatch(s.watches[0].responses[1])
 		}, "watch.*expected +0 events"},

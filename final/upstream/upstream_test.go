@@ -60,7 +60,8 @@ func TestOnlyDownloadAsksTheProxy(t *testing.T) {
 	assert.ErrorContains(t, err, "502 Bad Gateway")
 }
 
-// The source serves the directory book under the name v3.3.8. The file private lies outside that directory.
+// The source serves the directory "book" under the name v3.3.8. It must open a file in that directory, but refuse
+// every path that could lead elsewhere, for example to the file "private".
 func TestASourceOpensNothingOutsideItsModules(t *testing.T) {
 	cache := t.TempDir()
 	book := filepath.Join(cache, "book")

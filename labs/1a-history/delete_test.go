@@ -27,8 +27,9 @@ func TestADeleteAddsOneRevision(t *testing.T) {
 		"7 DELETE a, 7 DELETE c", changes((*s.history())[6:]))
 }
 
-// The example store is at revision 6, with the keys a and c. The first delete removes both, and the second finds
-// nothing left to remove.
+// The response to a delete has the store's revision and the number of deleted keys. The example store is at
+// revision 6, with the keys a and c. The first delete removes both. The second finds nothing to remove, so the
+// revision stays 7.
 func TestADeleteReportsWhatItDeleted(t *testing.T) {
 	s := example(t)
 	r := s.delete("a", "z")

@@ -52,8 +52,8 @@ func TestACompactionEndsAWatchThatIsBehind(t *testing.T) {
 // deleted at 6.
 func TestAnEventHasThePreviousValue(t *testing.T) {
 	s := example(t)
-	// previous watches key from the given revision, and returns the PrevKv of the first event. The watch asks for
-	// PrevKv if wanted is true. The function also checks that the event shares no memory with the history.
+	// This helper watches a key from the given revision, and returns the PrevKv of the first event. Its last
+	// argument says whether to ask for PrevKv. It also checks that the event shares no memory with the history.
 	previous := func(key string, from int64, wanted bool) string {
 		t.Helper()
 		w := s.watch(key, "", from)

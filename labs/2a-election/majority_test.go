@@ -120,7 +120,7 @@ func (s *server) read() {
 }
 
 // With CheckQuorum, a leader steps down if it does not hear from a majority for an election timeout. The ticks that
-// passed before the election must not count toward that timeout. The constant shortest is the minimum election
+// passed before the election must not count toward that timeout. The constant "shortest" is the minimum election
 // timeout, in ticks.
 func TestANewLeaderDoesNotStepDownEarly(t *testing.T) {
 	s := start(t, 3, servers.InTerm(1), withCheckQuorum)
@@ -130,8 +130,8 @@ func TestANewLeaderDoesNotStepDownEarly(t *testing.T) {
 	expect(s, ruleHeard, labelRole, paper.Leader, s.Status().Role)
 }
 
-// The log has two committed entries, so the new leader's empty entry is entry 3. The call acknowledge(i) has a
-// follower acknowledge the log up to i, and returns the number of reads that the leader answers.
+// A new leader must not answer a read until its empty entry, here entry 3, is committed. The call s.acknowledge(i)
+// makes a follower acknowledge the log up to i, and returns the number of reads that the leader then answers.
 func TestAReadWaitsForTheEmptyEntry(t *testing.T) {
 	s := start(t, 3, servers.WithLog(1, 1))
 	s.Receive(2, 1, &paper.AppendEntries{PrevLogIndex: 2, PrevLogTerm: 1, LeaderCommit: 2})

@@ -16,8 +16,9 @@ import (
 // does not fail the tests of other rules.
 var newer = &paper.RequestVote{LastLogIndex: 1, LastLogTerm: 1}
 
-// The call answer(from, term, request) asks server 1 for its vote, and the request newer comes from a candidate
-// whose log is ahead of server 1's.
+// After a server has voted for server 3, it refuses server 2 in the same term, but still grants a repeated request
+// from server 3. The arguments of s.answer are the candidate, its term and its request. The request named "newer"
+// describes a log that is ahead of the voter's.
 func TestOneVotePerTerm(t *testing.T) {
 	s := start(t, 5, servers.InTerm(7))
 	granted, _ := s.answer(3, 7, newer)
@@ -36,8 +37,8 @@ func TestOneVotePerTerm(t *testing.T) {
 	expect(s, ruleOneVote, what, true, granted)
 }
 
-// The call answer(from, term, request) asks server 1 for its vote, and the request newer comes from a candidate
-// whose log is ahead of server 1's.
+// A vote for server 3 in term 7 does not prevent a vote for server 2 in term 8. The arguments of s.answer are the
+// candidate, its term and its request. The request named "newer" describes a log that is ahead of the voter's.
 func TestEachTermHasItsOwnVote(t *testing.T) {
 	s := start(t, 5, servers.InTerm(7))
 	s.answer(3, 7, newer)
@@ -63,7 +64,8 @@ func TestAVoteIsSavedBeforeItIsSent(t *testing.T) {
 	expect(s, ruleSaved, lang.Text{EN: "saved", ZH: "落盤的任期和投票"}, paper.HardState{CurrentTerm: 2, VotedFor: 3}, saved)
 }
 
-// In each case, mine lists the terms of the voter's entries, and want says whether the voter grants the request.
+// A server votes only for a candidate whose log is at least as up to date as its own. The column "mine" lists the
+// terms of the voter's entries, and "want" says whether the vote is granted.
 func TestOnlyAnUpToDateLogGetsTheVote(t *testing.T) {
 	for _, c := range []struct {
 		reason      lang.Text

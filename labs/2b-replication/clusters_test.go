@@ -9,7 +9,8 @@ import (
 	"insideetcd/labs/internal/seeds"
 )
 
-// TestReplication is the lab's checkpoint. It runs whole clusters in virtual time, with faults and snapshots.
+// TestReplication is the lab's checkpoint. It runs whole clusters in virtual time, with faults and snapshots. No
+// run may violate an invariant of the simulator.
 func TestReplication(t *testing.T) {
 	seeds.Each(20, 8, func(seed uint64, tried int) {
 		// The last argument is the section of the book that a failure message cites.

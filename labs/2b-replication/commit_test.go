@@ -70,8 +70,8 @@ func TestFigure8(t *testing.T) {
 	s.expectCommit(ruleOwnTerm, 3)
 }
 
-// A read arrives before the leader's empty entry, entry 1, is committed. Server 2 then acknowledges that entry in
-// reply to round 2 of the heartbeats, which began after the read.
+// A read that arrives before the leader's empty entry is committed must be answered when that entry commits. Here
+// server 2 acknowledges the entry (index 1) in reply to round 2 of the heartbeats, which began after the read.
 func TestACommitAnswersWaitingReads(t *testing.T) {
 	s := leader(t, 3)
 	s.Tell(lang.Text{EN: "a client asks for a linearizable read", ZH: "客戶端發起一個線性一致讀"})

@@ -11,11 +11,11 @@ import (
 
 // Task 2B.2: handling AppendEntries on a follower. In these tests, server 2 is the leader.
 
-// The follower's log has the terms 1, 2, 2. It refuses a request whose previous entry is past the end of its log
-// or has another term, and tells the leader which index to try next. A refusal changes nothing.
+// The follower's log has the terms 1, 2, 2. It refuses a request whose previous entry is past the end of its log or
+// has another term, and tells the leader which index to try next. A refusal changes nothing.
 //
-// The call after(index, term, terms...) builds a request with that previous entry, and one new entry for each of the
-// terms. The second argument of answer is the leader's commit index.
+// A request is written as after(prevIndex, prevTerm, termsOfNewEntries...). The second argument of s.answer is the
+// leader's commit index.
 func TestThePreviousEntryMustMatch(t *testing.T) {
 	s := start(t, 3, 1, 2, 2)
 	expect(s, rulePrevious, labelReply, "conflict after 5: try 4", s.answer(after(5, 2, 3), 1))
@@ -27,8 +27,10 @@ func TestThePreviousEntryMustMatch(t *testing.T) {
 	expect(s, rulePrevious, lang.Text{EN: "success", ZH: "請求是否被接受"}, true, s.answer(after(0, 0), 0).Success)
 }
 
-// In each case, the follower starts with a log of the terms 1, 1, 2, 2, and want lists the terms afterward. The call
-// after(index, term, terms...) builds a request with that previous entry, and one new entry for each of the terms.
+// A follower removes entries only if a request conflicts with them, and never because a request is late or short.
+// Each case starts with a log of the terms 1, 1, 2, 2, and lists the terms afterward.
+//
+// A request is written as after(prevIndex, prevTerm, termsOfNewEntries...).
 func TestOnlyAConflictTruncatesTheLog(t *testing.T) {
 	for _, c := range []struct {
 		reason  lang.Text
@@ -57,8 +59,8 @@ func TestOnlyAConflictTruncatesTheLog(t *testing.T) {
 // The follower has five entries, but those past the end of a request may be from an old leader, so it neither
 // acknowledges nor commits them. A request that covers less than an earlier one does not lower the commit index.
 //
-// The call after(index, term, terms...) builds a request with that previous entry, and one new entry for each of the
-// terms. The second argument of answer is the leader's commit index.
+// A request is written as after(prevIndex, prevTerm, termsOfNewEntries...). The second argument of s.answer is the
+// leader's commit index.
 func TestAFollowerCommitsOnlyWhatTheRequestCovers(t *testing.T) {
 	s := start(t, 3, 1, 1, 1, 2, 2)
 	expect(s, ruleProved, labelReply, "success match 2", s.answer(after(1, 1, 1), 1))

@@ -28,12 +28,12 @@ func sending(t *testing.T, match, next uint64) *server {
 	return s
 }
 
-// A probe is an AppendEntries without entries. Server 2 reports that its entries from index 4 on have term 3,
-// which the leader's log lacks, so the leader asks whether entry 3 matches.
+// A probe is an AppendEntries without entries. Server 2 reports that its entries from index 4 on have term 3, which
+// the leader's log lacks, so the leader asks whether entry 3 matches.
 //
-// The leader's log begins with the terms 1, 1, 2, 2, 4, 4. The call sending(t, match, next) returns a leader with
-// that matchIndex and nextIndex for server 2. The arguments of refuse are the refused request's PrevLogIndex, the
-// ConflictIndex and the ConflictTerm.
+// The leader's log begins with the terms 1, 1, 2, 2, 4, 4. The last two arguments of sending() are the matchIndex
+// and nextIndex of server 2. Those of s.refuse are the refused request's PrevLogIndex, the ConflictIndex and the
+// ConflictTerm.
 func TestARefusalStartsAProbe(t *testing.T) {
 	s := sending(t, 0, 8)
 	sent := s.refuse(6, 4, 3)
@@ -43,9 +43,11 @@ func TestARefusalStartsAProbe(t *testing.T) {
 	expect(s, ruleSkip, lang.Text{EN: "message", ZH: "發出的訊息"}, "to 2: prev 3/t2 commit 0", sent[0])
 }
 
-// The leader's log begins with the terms 1, 1, 2, 2, 4, 4. In each case, index and term are the ConflictIndex and
-// ConflictTerm of the refusal, and want is the new nextIndex. The refused request followed entry 6. The call
-// sending(t, match, next) returns a leader with that matchIndex and nextIndex for server 2.
+// After a refusal, the leader uses the follower's hint to move nextIndex back by several entries in one step.
+//
+// The leader's log begins with the terms 1, 1, 2, 2, 4, 4, and the refused request followed entry 6. Each case gives
+// the refusal's ConflictIndex and ConflictTerm, and the new nextIndex. The last two arguments of sending() are the
+// matchIndex and nextIndex of server 2.
 func TestARefusalSkipsATerm(t *testing.T) {
 	for _, c := range []struct {
 		reason            lang.Text
@@ -67,11 +69,11 @@ func TestARefusalSkipsATerm(t *testing.T) {
 	expect(s, ruleMatched, "nextIndex", 5, s.nextIndex())
 }
 
-// A refusal is out of date if the index that it refuses is not strictly between matchIndex and nextIndex. While
-// the leader is probing, only a refusal of the current probe counts.
+// A refusal is out of date if the index that it refuses is not strictly between matchIndex and nextIndex. While the
+// leader is probing, only a refusal of the current probe counts.
 //
-// The call sending(t, match, next) returns a leader with that matchIndex and nextIndex for server 2. The arguments
-// of refuse are the refused request's PrevLogIndex, the ConflictIndex and the ConflictTerm.
+// The last two arguments of sending() are the matchIndex and nextIndex of server 2. Those of s.refuse are the
+// refused request's PrevLogIndex, the ConflictIndex and the ConflictTerm.
 func TestAnOldRefusalIsIgnored(t *testing.T) {
 	ignored := func(s *server, prev uint64) {
 		t.Helper()

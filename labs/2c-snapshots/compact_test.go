@@ -13,9 +13,11 @@ import (
 
 // Task 2C.2: taking a snapshot and sending it.
 
+// A compaction replaces the entries up to an index with a snapshot. The snapshot must be saved, but not applied,
+// because the state machine itself produced it.
+//
 // The follower has 20 entries of term 1 and then 30 of term 2, and has applied the first 40. The numbers in
-// expectLog are the snapshot's index and the log's last index. Each snapshot must be saved, but not applied, because
-// it came from the state machine.
+// expectLog are the snapshot's index and the log's last index.
 func TestASnapshotReplacesTheBeginningOfTheLog(t *testing.T) {
 	s := start(t, 20, 30, 40)
 	s.compact(ruleCompact, 20)
@@ -88,8 +90,8 @@ func TestAFollowerFarBehindIsSentTheSnapshot(t *testing.T) {
 		"[2]", servers.Receivers(sent))
 }
 
-// In this test, the follower is merely slow. It has refused nothing, so the leader is not yet probing it when
-// it has to send the snapshot.
+// After the leader has sent a snapshot, it sends that follower no entries until the snapshot is confirmed. That
+// holds even for a follower that is merely slow and has never refused a request.
 func TestNoEntriesFollowASnapshotInFlight(t *testing.T) {
 	s := leader(t)
 	for s.Status().LastIndex < 600 {

@@ -10,9 +10,11 @@ import (
 
 // Task 2C.3: receiving a snapshot on a follower.
 
-// The snapshot ends with entry 10 of term 3. The follower has applied 3 entries. Its log has 5 entries of term 1 and
-// then 2, 5 or 10 of term 2, so it either lacks entry 10 or has it with term 2. The numbers in expectLog are the
-// snapshot's index and the log's last index.
+// A follower whose log lacks the snapshot's last entry, 10/t3, discards its log, and must save and apply the
+// snapshot.
+//
+// The follower has applied 3 entries. Its log has 5 entries of term 1, and then 2, 5 or 10 of term 2. The numbers in
+// expectLog are the snapshot's index and the log's last index.
 func TestASnapshotReplacesAShortOrConflictingLog(t *testing.T) {
 	for _, twos := range []int{2, 5, 10} {
 		s := start(t, 5, twos, 3)

@@ -94,8 +94,9 @@ func TestReadsWaitInALimitedQueue(t *testing.T) {
 	expect(s, ruleBusy, lang.Text{EN: "reads accepted", ZH: "被接受的讀請求數"}, 1024, accepted)
 }
 
-// In each case, a follower acknowledges the log up to match, in reply to a heartbeat that is age ticks old. The
-// column want lists the reads that are then answered immediately. Such a read must not be answered again later.
+// A leader with a valid lease answers a read immediately, and does not answer it again after the next round of
+// heartbeats. In each case, a follower first replies to a heartbeat that is c.age ticks old, and acknowledges the
+// log up to c.match.
 func TestALeaseReadNeedsNoRound(t *testing.T) {
 	for _, c := range []struct {
 		leaseRead bool

@@ -11,9 +11,11 @@ import (
 
 // Task 3A.2: appending entries and confirming writes. In these tests, node 1 is a follower.
 
-// Node 1 starts with two entries of term 1, and receives the entries 3 and 4, and then entry 5. Each must be in
-// exactly one Ready. The call receiveAppend(from, term, prev, prevTerm, terms...) delivers one new entry for each of
-// the terms. The call entries(first, terms...) builds a list that starts at index first.
+// Each new entry must be handed out for saving in exactly one Ready. Node 1 starts with two entries of term 1, and
+// receives the entries 3 and 4, and then entry 5.
+//
+// The arguments of receiveAppend are the sender, its term, the index and term of the preceding entry, and the term
+// of each new entry. Those of entries() are the first index and the term of each entry.
 func TestEntriesAreWrittenOnce(t *testing.T) {
 	n := start(t, 1, 1, 1)
 	n.receiveAppend(2, 1, 2, 1, 1, 1)
@@ -29,9 +31,11 @@ func TestEntriesAreWrittenOnce(t *testing.T) {
 	expect(n, ruleOnce, lang.Text{EN: "another Ready is pending", ZH: "是否還有待處理的Ready"}, false, n.HasReady())
 }
 
-// Node 1 starts with an empty log, and receives the entries 1 to 4. The call
-// receiveAppend(from, term, prev, prevTerm, terms...) delivers one new entry for each of the terms. The call
-// entries(first, terms...) builds a list that starts at index first.
+// An append that repeats entries that the node already has must neither remove later entries nor cause any entry to
+// be saved twice. Node 1 starts with an empty log, and receives the entries 1 to 4.
+//
+// The arguments of receiveAppend are the sender, its term, the index and term of the preceding entry, and the term
+// of each new entry. Those of entries() are the first index and the term of each entry.
 func TestALateAppendTruncatesNothing(t *testing.T) {
 	n := start(t, 1)
 	n.receiveAppend(2, 1, 0, 0, 1, 1, 1, 1)
@@ -51,8 +55,9 @@ func TestALateAppendTruncatesNothing(t *testing.T) {
 	expect(n, ruleLate, labelEntriesToSave, show(entries(6, 1)), show(rd.Entries))
 }
 
-// The lists hold the terms of entries. The node has the entries in stored on disk, and those in unstable only in
-// memory. A new leader then sends the entries in from, which follow index prev, and want is the resulting log.
+// A new leader's entries replace the first conflicting entry and all that follow it, whether those are on disk
+// (c.stored) or only in memory (c.unstable). The leader sends c.from, which follows index c.prev. Each list holds
+// the terms of entries.
 func TestAConflictReplacesTheTail(t *testing.T) {
 	for _, c := range []struct {
 		name             string
@@ -121,9 +126,11 @@ func TestAReadyIsNotChangedLater(t *testing.T) {
 	}
 }
 
-// The entry 3/t2 is replaced by 3/t3 while it is being written. When that write finishes, the node must not conclude
-// that the replacement is on disk. The call receiveAppend(from, term, prev, prevTerm, terms...) delivers one new
-// entry for each of the terms.
+// The entry 3/t2 is replaced by 3/t3 while it is being written to disk. When that disk write finishes, the node must
+// not conclude that the replacement is on disk.
+//
+// The arguments of receiveAppend are the sender, its term, the index and term of the preceding entry, and the term
+// of each new entry.
 func TestTheWriteOfAReplacedEntryDoesNotCount(t *testing.T) {
 	n := start(t, 1, 1)
 	n.receiveAppend(2, 2, 1, 1, 2, 2)
@@ -135,9 +142,11 @@ func TestTheWriteOfAReplacedEntryDoesNotCount(t *testing.T) {
 	expect(n, ruleWritten, labelOnDisk, show(entries(1, 1, 2, 3)), show(n.stored()))
 }
 
-// The entry 2/t2 is replaced by 2/t3 while it is being written. A third leader then brings it back, followed by
-// 3/t4. The write finishes, so only 3/t4 remains to be saved. The call
-// receiveAppend(from, term, prev, prevTerm, terms...) delivers one new entry for each of the terms.
+// The entry 2/t2 is replaced by 2/t3 while it is being written to disk. The leader of term 4 then brings 2/t2 back,
+// followed by 3/t4. Once the original disk write finishes, 2/t2 is on disk, so only 3/t4 remains to be saved.
+//
+// The arguments of receiveAppend are the sender, its term, the index and term of the preceding entry, and the term
+// of each new entry.
 func TestAReplacedEntryMayComeBack(t *testing.T) {
 	n := start(t, 1, 1)
 	n.receiveAppend(2, 2, 1, 1, 2)

@@ -22,8 +22,8 @@ func expectedHint(terms []uint64, index, term uint64) (hint, hintTerm uint64) {
 	return hint, hintTerm
 }
 
-// In each case, mine lists the terms of the node's entries. The node refuses an append whose preceding entry has the
-// given index and term. The hint must name the node's last entry that could still match the leader's log.
+// When a node refuses an append, its hint must name its last entry that could still match the leader's log. Each
+// case gives the terms of the node's entries, and then the index and term of the entry that precedes the append.
 func TestARefusalHintsWhereLogsMayMatch(t *testing.T) {
 	for _, c := range []struct {
 		name        string

@@ -16,8 +16,11 @@ var write = pb.Entry{Data: []byte("x")}
 // labelOutcomes names the result of propose in a failure message.
 var labelOutcomes = lang.Text{EN: "entries", ZH: "各條目的結果（kept是原樣保留，empty是變成了空條目）"}
 
-// The leader is the only voter, so it commits without waiting for other nodes. An outcome is "kept" if the leader
-// appends the proposed entry, and "empty" if it refuses the entry and appends an empty one instead.
+// The leader refuses a membership change while an earlier one has not been applied, but still accepts ordinary
+// entries. It is the only voter here, so it commits without waiting for other nodes.
+//
+// An outcome is "kept" if the leader appends the proposed entry, and "empty" if it refuses the entry and appends an
+// empty one instead.
 func TestAChangeWaitsUntilTheLastOneIsApplied(t *testing.T) {
 	n := alone(t)
 	outcomes := n.propose(lang.Text{EN: "add node 2", ZH: "加入節點2"}, n.add(2))
@@ -40,9 +43,11 @@ func TestAChangeWaitsUntilTheLastOneIsApplied(t *testing.T) {
 	expect(n, ruleOneChange, labelOutcomes, "[empty]", outcomes)
 }
 
-// Only the first change in a proposal is kept. The next Ready applies just the write that precedes that change, so
-// the change is still pending, and another one is refused. An outcome is "kept" if the leader appends the proposed
-// entry, and "empty" if it refuses the entry and appends an empty one instead.
+// Only the first membership change in a proposal is kept. The next Ready applies just the ordinary entry that
+// precedes that change, so the change is still pending, and another one is refused.
+//
+// An outcome is "kept" if the leader appends the proposed entry, and "empty" if it refuses the entry and appends an
+// empty one instead.
 func TestTwoChangesInOneProposal(t *testing.T) {
 	n := alone(t)
 	what := lang.Text{EN: "a write, add node 2, add node 3", ZH: "普通寫入、加入節點2、加入節點3"}
@@ -54,8 +59,8 @@ func TestTwoChangesInOneProposal(t *testing.T) {
 	expect(n, rulePending, labelOutcomes, "[empty]", outcomes)
 }
 
-// An outcome is "kept" if the leader appends the proposed entry, and "empty" if it refuses the entry and appends an
-// empty one instead.
+// The leader refuses a membership change that could not be applied. The outcome "empty" means that it appends an
+// empty entry instead of the proposed one.
 func TestAnImpossibleChangeIsRefused(t *testing.T) {
 	n := alone(t)
 	what := lang.Text{EN: "remove the only voter", ZH: "移除唯一的投票者"}

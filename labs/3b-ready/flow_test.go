@@ -12,6 +12,9 @@ import (
 
 // Task 3B.3: flow control.
 
+// The leader pauses sending entries to a member while a probe is unanswered, the window is full, or a snapshot is in
+// flight. The same holds for a learner. The window here holds 2 messages or 100 bytes, and row.bytes lists the sizes
+// of the messages in it.
 func TestWhenAMemberIsPaused(t *testing.T) {
 	for _, row := range []struct {
 		state     tracker.StateType

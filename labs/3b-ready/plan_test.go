@@ -40,9 +40,9 @@ func (p *planner) expectApply(rule string, n int, rd raft.Ready) {
 	expect(p, rule, "ApplyAfterSave", all[n:], indexes(plan.ApplyAfterSave))
 }
 
-// A new planner has saved term 2, and has voted only if it is the leader. Each HardState in the loop therefore
-// changes the term or the vote. The message must wait for the save, and 0 committed entries may be applied before
-// it.
+// If a Ready changes the term or the vote, no message may be sent and no entry applied until it has been saved. Each
+// HardState in the loop makes such a change, because a new planner has saved term 2, and has voted only if it is the
+// leader.
 func TestANewTermOrVoteMakesEverythingWait(t *testing.T) {
 	for _, role := range []raft.StateType{raft.StateFollower, raft.StateLeader} {
 		for _, state := range []pb.HardState{
@@ -74,6 +74,7 @@ func TestVotesAndAcksWaitForTheSave(t *testing.T) {
 	}
 }
 
+// A leader's messages are sent immediately, without waiting for its new entries to be written to disk.
 func TestALeaderSendsWhileItWrites(t *testing.T) {
 	p := newPlanner(t, raft.StateLeader)
 	p.expectSend(ruleLeader, now, raft.Ready{Entries: entries(1, 2)}, pb.MsgApp, pb.MsgVoteResp)

@@ -70,9 +70,11 @@ var withSnapshot = raft.Ready{
 	HardState: pb.HardState{Term: 2, Commit: 6},
 }
 
-// In each row, calls lists the calls that SaveReady must make to the log, and last is the last index of the
-// in-memory storage afterward. The Ready withSnapshot has a snapshot up to 5, the entries 6 and 7, and a HardState.
-// With the argument 0, the recorder makes no call fail.
+// SaveReady saves a snapshot before the HardState and the entries, and also updates the in-memory storage. Each row
+// gives a Ready, the expected calls to the log, and the storage's last index afterward.
+//
+// The fixture withSnapshot has a snapshot up to 5, the entries 6 and 7, and a HardState. With the argument 0, the
+// recorder makes no call fail.
 func TestAReadyIsSavedInOrder(t *testing.T) {
 	for _, row := range []struct {
 		rd    raft.Ready

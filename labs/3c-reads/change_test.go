@@ -22,9 +22,9 @@ func (n *node) change(transition pb.ConfChangeTransition, text string) *pb.ConfS
 	return n.ApplyConfChange(pb.ConfChangeV2{Transition: transition, Changes: changes})
 }
 
-// Each change builds on the previous one. In want, "&&" separates the new voters of a joint configuration from the
-// old ones. An empty list of changes leaves the joint configuration. In changes, v adds a voter, l adds a learner,
-// and r removes a node.
+// Each membership change builds on the previous one, and must result in the configuration shown and return it. The
+// change "v4" adds voter 4, "l4" adds learner 4, "r3" removes node 3, and "" exits the joint configuration. In a
+// joint configuration, "&&" separates the new voters from the old ones.
 func TestChangesAreApplied(t *testing.T) {
 	n := start(t, three)
 	for _, c := range []struct {

@@ -56,8 +56,9 @@ func expectStreams(t *testing.T, rule string, what explain.Words, after time.Dur
 	})
 }
 
-// Member a dials the given URLs of member b, and both of its streams must be established after the given time. A
-// dial to the URL refusing fails immediately, and urlOf(other) is b's working URL.
+// If a dial fails, member a tries the next URL of member b. In the first case, the first URL refuses the connection,
+// and both streams must be established within a second. In the second, the first URL works, and they must be
+// established immediately.
 func TestTheNextAddressIsTried(t *testing.T) {
 	// The list has three URLs so that skipping one for each of the two failed dials does not lead back to the first.
 	what := lang.Text{EN: "streams to a after a second", ZH: "一秒後，b發訊息給a所走的通道"}

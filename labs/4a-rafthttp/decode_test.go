@@ -63,11 +63,11 @@ func TestAMessageMayComeInPieces(t *testing.T) {
 	expectDecoded(t, ruleRebuilt, pieces, []pb.Message{first, second})
 }
 
-// Each case is the beginning of an append in the short form, with counts or lengths that the decoder must not
-// trust. If ends is set, the decoder must fail immediately, and if tooLong is set, its error must name the limit.
+// The decoder must not allocate memory merely because an append announces many entries or a long one. Where c.ends
+// is true, it must also fail immediately, and where c.tooLong is true, its error must name the limit.
 //
-// The bytes of a case hold the number of entries, and then the length and data of each entry. The function word
-// encodes one number.
+// Each case is the beginning of an append in the short form: the number of entries, and then the length and data of
+// each entry. Each number is encoded by word().
 func TestAWrongLengthCostsNoMemory(t *testing.T) {
 	const limit, entryWeight = rafthttp.MaxMessageBytes, 64
 	// firstOfTwo announces two entries, and contains the first one, which is two bytes long.

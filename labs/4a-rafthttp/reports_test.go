@@ -13,6 +13,7 @@ import (
 // Task 4A.2: reporting lost messages. In these tests, member b accepts nothing, so member a's queues fill up
 // and further messages are dropped.
 
+// If a message is dropped because its queue is full, raft must be told that the peer is unreachable.
 func TestADroppedMessageIsReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, b := startPair(t)

@@ -27,8 +27,9 @@ func TestEntriesComeBackInOrder(t *testing.T) {
 	b.close().expectEntries(ruleOrder, walpb.Snapshot{}, entries(1, 1, 1, 1, 1, 2, 2))
 }
 
-// The log starts with five entries of term 1, and each list in again is then saved on top. The subtest's name
-// says what is replaced. The arguments of entries are the first index, followed by the term of each entry.
+// If an entry is saved at an index that the log already has, it replaces the old entry and all that follow it. Each
+// case starts with five entries of term 1, and then saves each list in c.again. The arguments of entries() are the
+// first index, followed by the term of each entry.
 func TestALaterEntryReplacesTheOldOne(t *testing.T) {
 	for _, c := range []struct {
 		reason string
@@ -65,9 +66,11 @@ func snapshotted(t *testing.T, later ...pb.Entry) *testLog {
 	return b.close()
 }
 
-// The function snapshotted writes the entries 1 to 5 of term 1, a snapshot at index 3, and then the entries that it
-// is given. The arguments of entries are the first index, followed by the term of each entry. The last case reads
-// from the start of the log instead of from the snapshot.
+// Reading from a snapshot returns only the entries after it. The last case reads from the start of the log instead,
+// and gets all of them.
+//
+// The helper snapshotted() writes the entries 1 to 5 of term 1, a snapshot at index 3, and then the entries that it
+// is given. The arguments of entries() are the first index, followed by the term of each entry.
 func TestOnlyEntriesAfterTheSnapshotAreReturned(t *testing.T) {
 	at3 := walpb.Snapshot{Index: 3, Term: 1}
 	snapshotted(t).expectEntries(ruleBehind, at3, entries(4, 1, 1))
@@ -76,10 +79,12 @@ func TestOnlyEntriesAfterTheSnapshotAreReturned(t *testing.T) {
 	snapshotted(t, entries(4, 2)...).expectEntries(ruleBehind, walpb.Snapshot{}, entries(1, 1, 1, 1, 2))
 }
 
-// The arguments of entries are the first index, followed by the term of each entry. The function snapshotted writes
-// the entries 1 to 5, a snapshot at index 3, and then the entries that it is given.
+// A log whose entries skip an index cannot be read, and the error names the entries on both sides of the gap.
+//
+// The helper snapshotted() writes the entries 1 to 5 of term 1, a snapshot at index 3, and then the entries that it
+// is given. The arguments of entries() are the first index, followed by the term of each entry.
 func TestAGapIsRefused(t *testing.T) {
-	// gap expects both ReadAll and Verify to fail because the entry at index directly follows the one at last.
+	// gap expects both ReadAll and Verify to fail with the error "entry <index> follows entry <last>".
 	gap := func(b *testLog, from walpb.Snapshot, index, last int) {
 		t.Helper()
 		_, got, err := b.read(from)

@@ -21,6 +21,8 @@ func describeIndexes(last, commit, applied uint64) string {
 	}, last, commit, applied)
 }
 
+// CheckComplete accepts a log whose last index is at least the commit index and the index that the backend has
+// applied.
 func TestALogThatReachesFarEnoughIsComplete(t *testing.T) {
 	for _, c := range []struct {
 		reason                string

@@ -21,7 +21,7 @@ func filling(term, index uint64) pb.Entry {
 // A cut finishes the full segment, 0-0.wal, and turns the spare file 0.tmp into the next segment, 1-2.wal. With
 // unsafeNoFsync, the full segment is not synced, but the other steps are the same.
 //
-// The call filling(term, index) returns an entry that fills a small segment, and save returns the disk operations
+// The entry filling(term, index) is large enough to fill a small segment, and m.save returns the disk operations
 // that Save made.
 func TestTheStepsOfACut(t *testing.T) {
 	const next = "write 0.tmp, sync 0.tmp, rename 0.tmp, syncDir wal, open 1-2.wal]"
@@ -54,8 +54,8 @@ func TestTheNextSegmentContinuesTheLog(t *testing.T) {
 	m.expectRecords(ruleHead, "1-4.wal", "[term 2 vote 3 commit 1, entry 4/t2]")
 }
 
-// The test measures some records, and then writes them again to segments with no byte and with one byte to spare.
-// Only the segment with no byte to spare is cut.
+// Save starts a new segment once the current one has no bytes left. The test measures some records, and then saves
+// them to a segment of exactly that size, which is cut, and to one that is a byte larger, which is not.
 func TestWhenASegmentIsFull(t *testing.T) {
 	write := func(segmentBytes int64) *member {
 		m := begin(t, segmentBytes)

@@ -20,8 +20,8 @@ func example(t *testing.T) *store {
 		txn{"-k", "+k"}, txn{"+x"}, txn{"-k"}, txn{"+x"}, txn{"+x"})
 }
 
-// A change is written as its main revision and its position in the transaction. For example, "9.1" is the second
-// change of revision 9.
+// A read at a revision finds the newest change of the key up to that revision. It finds nothing if that change is a
+// deletion, or if the key did not exist yet. The result "9.1" is the second change of revision 9.
 //
 // In the example, k is put at revisions 2 and 4, deleted at 5, put at 8, deleted and put again at 9, and deleted at
 // 11. The key x is first put at 3, and last at 13. In a txn, "+k" puts k, and the first txn has revision 2.
@@ -45,9 +45,11 @@ func TestAReadFindsTheNewestChangeUpToItsRevision(t *testing.T) {
 	expect(s, ruleRead, lang.Text{EN: "a read of k at 3", ZH: "在revision 3讀取k"}, "3.0", s.finds("k", 3))
 }
 
-// Each case compacts the example at a revision, and lists the changes of k that remain on disk. A † marks a
-// deletion. In the example, k is put at revisions 2 and 4, deleted at 5, put at 8, deleted and put again at 9, and
-// deleted at 11.
+// A compaction removes the changes that reads at its revision or later do not need. Each case compacts the example
+// at a revision, and lists the changes of k that remain on disk. A † marks a deletion.
+//
+// In the example, k is put at revisions 2 and 4, deleted at 5, put at 8, deleted and put again at 9, and deleted at
+// 11.
 func TestCompactionKeepsWhatAReadFinds(t *testing.T) {
 	for _, c := range []struct {
 		at   int64
@@ -66,6 +68,8 @@ func TestCompactionKeepsWhatAReadFinds(t *testing.T) {
 	}
 }
 
+// A compaction keeps a deletion that was made at exactly its revision, because a watch may still start there.
+//
 // In the example, k is put at revisions 2 and 4, deleted at 5, put at 8, deleted and put again at 9, and deleted at
 // 11. In the list of changes on disk, "9.1" is the second change of revision 9, and a † marks a deletion.
 func TestTheDeletionAtTheCompactRevisionStays(t *testing.T) {

@@ -17,6 +17,8 @@ func expectGenerations(t *testing.T, want string, history ...txn) {
 	expect(s, ruleGenerations, label, want, fmt.Sprint(s.Generations([]byte("k"))))
 }
 
+// Deleting a key ends its generation, and the next put begins a new one.
+//
 // In a transaction, "+k" puts k and "-k" deletes it. The first transaction has revision 2. Each inner list is a
 // generation, in which "3.0" is the first change of revision 3, and a † marks a tombstone.
 func TestATombstoneEndsAGeneration(t *testing.T) {
@@ -32,6 +34,8 @@ func TestAnOpenGenerationIsTheLast(t *testing.T) {
 	expectGenerations(t, "[]", txn{"+another"})
 }
 
+// If one transaction deletes k and puts it again, the two changes belong to different generations.
+//
 // In a transaction, "+k" puts k and "-k" deletes it. The first transaction has revision 2. Each inner list is a
 // generation, in which "3.0" is the first change of revision 3, and a † marks a tombstone.
 func TestOneTransactionMayEndAGenerationAndBeginOne(t *testing.T) {

@@ -10,6 +10,8 @@ import (
 
 var recordLabel = lang.Text{EN: "the record", ZH: "寫入的記錄"}
 
+// A put of an existing key keeps its create revision, and increases its version by one.
+//
 // In a transaction, "+k" puts k. The first transaction has revision 2, and "5.1" is the second change of revision 5.
 func TestAPutContinuesTheOpenGeneration(t *testing.T) {
 	s := stored(t, txn{"+k"}, txn{"+k"})
@@ -23,8 +25,8 @@ func TestAPutContinuesTheOpenGeneration(t *testing.T) {
 	expect(s, ruleOnce, recordLabel, "6.0: create revision 5, version 2", s.newestRecord("another"))
 }
 
-// In a transaction, "+k" puts k and "-k" deletes it. The first transaction has revision 2. A put of a deleted key or
-// of a new key starts at version 1.
+// A put of a deleted key or of a new key starts at version 1, with a new create revision. In a transaction, "+k"
+// puts k and "-k" deletes it. The first transaction has revision 2.
 func TestAPutBeginsAGeneration(t *testing.T) {
 	s := stored(t, txn{"+k"}, txn{"+k"}, txn{"-k"})
 	s.do("+k")
@@ -54,8 +56,8 @@ func TestAGenerationContinuesAfterACompaction(t *testing.T) {
 	expect(s, ruleCompacted, recordLabel, "4.0: create revision 2, version 3", s.newestRecord("k"))
 }
 
-// The key k is put at revisions 2 and 3. The method abort puts a key and then aborts the transaction, which must use
-// up neither a revision nor a version.
+// A put whose transaction is aborted must use up neither a revision nor a version. The key k is first put at
+// revisions 2 and 3, and s.abort then makes such a put.
 func TestAnAbortedPutChangesNothing(t *testing.T) {
 	s := stored(t, txn{"+k"}, txn{"+k"})
 	s.abort("k")

@@ -26,8 +26,8 @@ func TestCatchingUp(t *testing.T) {
 	s.expectWatchers(ruleCatchUp, 3, 0, 0) // synced, unsynced, victims
 }
 
-// The "!" puts a large value at revision 2, which ends a chunk of history, so the watcher needs two steps to catch
-// up.
+// The sync loop reads one chunk of history in each step, so this watcher needs two steps to catch up. The large
+// value ("!") ends the first chunk at revision 2.
 func TestCatchingUpInChunks(t *testing.T) {
 	s := stored(t, "+a +z!", "-a")
 	s.watch("a", 2)

@@ -9,8 +9,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// W1 watches the keys a and b, W2 watches only b, and nobody watches z. Each argument of write is one transaction, in
-// which "+a" puts a and "-a" deletes it. The first transaction has revision 2.
+// Each watcher gets only the events of the keys that it watches. W1 watches a and b, W2 watches only b, and nobody
+// watches z. Each argument of s.write is one transaction, in which "+a" puts a and "-a" deletes it. The first
+// transaction has revision 2.
 func TestEachWatcherGetsItsOwnEvents(t *testing.T) {
 	s := stored(t)
 	s.watch("ab", 2)
@@ -24,6 +25,7 @@ func TestEachWatcherGetsItsOwnEvents(t *testing.T) {
 	s.expectWatchers(ruleDeliver, 2, 0, 0) // synced, unsynced, victims
 }
 
+// An event includes the key's previous value only for a watcher that has asked for it with PrevKV, which is W1 here.
 func TestPreviousValues(t *testing.T) {
 	s := stored(t, "+a")
 	s.watchWith("a", mvcc.WatchOptions{StartRev: 3, PrevKV: true})

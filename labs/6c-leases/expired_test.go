@@ -46,6 +46,7 @@ func TestAnOfferIsRepeated(t *testing.T) {
 	})
 }
 
+// One call offers at most 500 expired leases for revocation, and the next call offers the remainder.
 func TestOffersAreLimited(t *testing.T) {
 	play(t, func(m *member) {
 		m.promote()

@@ -11,7 +11,8 @@ import (
 
 var expiryLabel = lang.Text{EN: "expiry", ZH: "到期時間"}
 
-// The member is promoted at second 50, so the lease expires after its whole TTL of 60 and one extra second, at 111.
+// A new leader gives each lease its whole TTL again, plus one second. The member is promoted at second 50, so a
+// lease with a TTL of 60 expires at second 111.
 func TestANewLeaderGivesTheWholeTTL(t *testing.T) {
 	play(t, func(m *member) {
 		m.useCheckpoints()

@@ -29,7 +29,7 @@ func TestARenewalCountsFromNow(t *testing.T) {
 		label := lang.Text{EN: "a checkpoint is still due at 10s", ZH: "續約之後，仍然在第10秒發出checkpoint"}
 		expect(m, ruleRenew, label, false, m.DueCheckpoints() != nil)
 
-		m.at(5) // a real promotion would depend on task 6C.1
+		m.at(5) // this imitates a promotion, so that the test passes without task 6C.1
 		m.tell(lang.Text{
 			EN: "the clock is set back, so that more than one TTL is left, as after a promotion",
 			ZH: "把時鐘往回撥，讓剩餘時間超過一個TTL，模擬剛成為primary時的情況",

@@ -15,8 +15,9 @@ var (
 	lockedLabel      = lang.Text{EN: "the backend is still locked", ZH: "backend還沒解鎖"}
 )
 
-// Each revocation is one transaction, which deletes the lease's record and its keys in ascending order. Lease 1 has
-// four keys and lease 3 has none. Lease 2 is not revoked, so its key b stays.
+// Each revocation is one transaction, which deletes the lease's record and its keys in ascending order. The lease
+// must be gone from memory before the transaction ends. Lease 1 has four keys and lease 3 has none. Lease 2 is not
+// revoked, so its key b stays.
 func TestKeysAndLeaseAreDeletedTogether(t *testing.T) {
 	play(t, func(m *member) {
 		m.grant(1, 10, "d", "a", "e", "c")
@@ -63,6 +64,8 @@ func TestRevokeSeesChangesBeforeItsTransaction(t *testing.T) {
 	})
 }
 
+// If deleting a key panics, the panic must reach the caller of Revoke, and the backend must be unlocked. The lease
+// must keep its keys and its record.
 func TestAFailedRevocationChangesNothing(t *testing.T) {
 	play(t, func(m *member) {
 		const broken = "DeleteRange panics"

@@ -17,7 +17,8 @@ func TestAnUpdateIsOnlyAProposal(t *testing.T) {
 	expect(c, ruleUpdate, membersLabel, "1[u1], 2[u2]", show(c.Members()...))
 }
 
-// Member 1 is a voter, member 2 is a learner, and member 3 does not exist.
+// A proposal to update a member's URLs must not change whether it is a learner. Member 1 is a voter, and member 2 is
+// a learner. Member 3 does not exist, so its proposal does not mark it as a learner.
 func TestAnUpdateKeepsTheRole(t *testing.T) {
 	c := clusterOf(t, "VL")
 	expect(c, ruleRole, "IsLearner", false, c.proposeURLs(1, "u9").IsLearner)

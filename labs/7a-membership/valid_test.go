@@ -24,6 +24,9 @@ func damaged(ch change) change {
 	return ch
 }
 
+// Only a new ID may be added, only an existing one updated or removed, and only a learner promoted. An ID that has
+// been removed may never be used again.
+//
 // Members 1 and 2 are voters, member 3 is a learner, member 4 was removed, and ID 5 is unknown.
 func TestWhichIDsAreValid(t *testing.T) {
 	c := clusterOf(t, "Vvlx")
@@ -46,8 +49,8 @@ func TestAURLBelongsToOneMember(t *testing.T) {
 		add(voter(4, "u1")), add(voter(4, "u4", "u7")), add(learner(4, "u2")), update(voter(1, "u1", "u2")))
 }
 
-// The cluster "VV" has two voters. The cluster "Vl" has a voter and a learner, which counts although it has never
-// started.
+// A second learner is refused, but a new voter or an update of the existing learner is allowed. The cluster "VV" has
+// two voters. The cluster "Vl" has a voter and a learner, which counts although it has never started.
 func TestThereIsAtMostOneLearner(t *testing.T) {
 	clusterOf(t, "VV").expectValidation(ruleLearners, nil, add(learner(3, "u3")))
 
@@ -56,6 +59,7 @@ func TestThereIsAtMostOneLearner(t *testing.T) {
 	c.expectValidation(ruleLearners, nil, add(voter(3, "u3")), update(learner(2, "u9")))
 }
 
+// Validation refuses a change whose context cannot be decoded or whose type is unknown, and the error says which.
 func TestMalformedChanges(t *testing.T) {
 	c := clusterOf(t, "V")
 	refuses := func(ch change, text string) {

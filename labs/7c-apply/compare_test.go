@@ -12,6 +12,8 @@ import (
 	"insideetcd/labs/internal/explain"
 )
 
+// A transaction runs its Success branch if all of its compares hold or if it has none, and otherwise its Failure
+// branch.
 func TestComparesChooseABranch(t *testing.T) {
 	m := newMember(t, "a") // a has the value "v" and version 1
 	label := lang.Text{EN: "success without compares", ZH: "沒有任何比較時執行Success分支"}
@@ -67,7 +69,8 @@ func (failingRead) Range(interval.Interval, mvcc.RangeOptions) (mvcc.RangeResult
 	return mvcc.RangeResult{}, errors.New("the read has failed")
 }
 
-// The key c is put twice, so it is the only key whose version is not 1.
+// A compare on an interval holds only if it holds for every key in the interval. The key c is put twice, so it is
+// the only key whose version is not 1.
 func TestACompareChecksEveryKeyInItsInterval(t *testing.T) {
 	m := newMember(t, "a", "b", "c", "c", "d")
 	label := lang.Text{EN: "versions in [a, c) = 1", ZH: "比較「區間[a, c)中所有鍵的version都是1」成立"}

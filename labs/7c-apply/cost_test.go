@@ -8,6 +8,7 @@ import (
 	"insideetcd/labs/internal/explain"
 )
 
+// Only one branch of a transaction is executed, so its cost toward the quota is that of the more expensive branch.
 func TestTheLargerBranchCounts(t *testing.T) {
 	for _, c := range []struct{ success, failure int }{{1, 0}, {0, 1}, {3, 2}, {1, 3}, {0, 0}} {
 		label := lang.Text{EN: "cost in bytes", ZH: "交易的成本（位元組）"}

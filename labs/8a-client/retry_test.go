@@ -52,8 +52,9 @@ func TestAWriteIsSentOnce(t *testing.T) {
 	})
 }
 
-// The server would fail five attempts, but the client must give up earlier. Each expected result lists the attempts
-// that reach the server, and how the call ends. The call's context times out after one minute.
+// The client stops retrying when it reaches its configured limit, or when the call's context times out, which takes
+// one minute here. The server is set to fail five attempts. Each expected result lists the attempts that reach the
+// server, and how the call ends.
 func TestRetriesAreLimited(t *testing.T) {
 	for _, c := range []struct {
 		given lang.Text
@@ -92,8 +93,9 @@ func TestRetriesAreLimited(t *testing.T) {
 	})
 }
 
-// If the server rejects the token, the client authenticates and repeats the call, even if it is a write. The
-// errors passed to call apply to all requests in order, including Authenticate, and nil means success.
+// If the server rejects the token, the client authenticates and repeats the call, even if it is a write. The server
+// responds to successive requests, including Authenticate, with the errors that s.call is given. A nil error means
+// success.
 func TestATokenIsRenewed(t *testing.T) {
 	serve(t, clientv3.Config{Username: "ada", Password: "secret"}, func(s *server) {
 		old := rpctypes.ErrGRPCInvalidAuthToken

@@ -13,7 +13,8 @@ var (
 	reportsLabel = lang.Text{EN: "reports", ZH: "收到的報告"}
 )
 
-// Both watches must report the notification, as a response with no events ("[]") and with revision 9 in its header.
+// A progress notification for the whole stream reaches both watches. Each reports it as a response with no events
+// ("[]") and with revision 9 in its header.
 func TestProgressReachesEveryWatch(t *testing.T) {
 	serve(t, clientv3.Config{}, func(s *server) {
 		first, second := s.watch(3), s.watch(5)
@@ -35,8 +36,8 @@ func TestStreamProgressDoesNotAdvanceAWatch(t *testing.T) {
 	})
 }
 
-// The arguments of send are the header's revision, followed by the revision of each event. The client must report
-// both events of revision 5, but drop the events of any revision that it has already reported.
+// The client must report both events of revision 5, but drop the events of any revision that it has already
+// reported. The arguments of s.send are the header's revision, followed by the revision of each event.
 func TestEventsAreReportedOnce(t *testing.T) {
 	serve(t, clientv3.Config{}, func(s *server) {
 		w := s.watch(3)

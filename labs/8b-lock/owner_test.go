@@ -9,6 +9,8 @@ import (
 
 var executedLabel = lang.Text{EN: "the write is executed", ZH: "是否寫入成功"}
 
+// A put that is guarded by IsOwner is executed only while the user holds the lock. The calls to a.write and b.write
+// make such a put, and report whether it was executed.
 func TestAFormerOwnerCannotWrite(t *testing.T) {
 	serve(t, func(s *server, a, b, _ *user) {
 		a.lock()
@@ -71,8 +73,8 @@ func TestUnlockOfALostLock(t *testing.T) {
 	})
 }
 
-// If the server refuses Unlock, the user keeps its fencing token, which is 2, and can try again. Unlock succeeds
-// despite a lost response or a canceled context. The token is then 0.
+// If the server refuses Unlock, the user keeps its fencing token, which is 2, and can try again. In contrast, a lost
+// response or a canceled context does not prevent Unlock from succeeding and resetting the token to 0.
 func TestUnlockDespiteFailures(t *testing.T) {
 	serve(t, func(s *server, a, b, _ *user) {
 		a.lock()

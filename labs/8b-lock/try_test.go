@@ -35,8 +35,9 @@ func TestTryLockTakesOnlyAFreeLock(t *testing.T) {
 	})
 }
 
-// Both sessions already have a key in the queue. The key of b is created first, at revision 2, and modified last, at
-// revision 4. It is still the older key, so b gets the lock with the fencing token 2.
+// If a session already has a key in the queue, TryLock uses that key, and the key that was created first wins. The
+// key of b is created at revision 2, so b gets the lock with the fencing token 2, even though its key is modified
+// after that of a.
 func TestTryLockFindsItsOwnKey(t *testing.T) {
 	serve(t, func(s *server, a, b, _ *user) {
 		s.put("jobs/b")

@@ -54,8 +54,8 @@ func TestAWaiterLeavesTheMiddleOfTheQueue(t *testing.T) {
 	})
 }
 
-// Two waiters lose their keys. The session of b has expired, so its call fails. The key of c was created again,
-// so c gets the lock with a new token.
+// Two waiters lose their keys while a holds the lock. When a's session ends, b's call fails, because b's session has
+// expired too. The session of c is still alive, so c gets the lock, with the token of its new key.
 func TestAWaiterHasLostItsKey(t *testing.T) {
 	serve(t, func(s *server, a, b, c *user) {
 		lockInTurn(a, b, c)

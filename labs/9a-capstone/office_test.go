@@ -38,6 +38,8 @@ func TestAnOrderIsLookedUp(t *testing.T) {
 	expect(h, ruleFresh, seatLabel, 37, h.seat(order("ann", 12), nil))
 }
 
+// Each new order gets the next seat, which is stored under the order's key. Repeating an order returns the same
+// seat, and does not use up another.
 func TestAnOrderIsSoldOnce(t *testing.T) {
 	h := open(t)
 	expect(h, ruleNext, seatLabel, 1, h.sell(order("ann", 1), nil))

@@ -24,8 +24,8 @@ var (
 )
 
 // TestTheJudgeFindsClassicBugs plants the bugs that track.json lists in the reference node, one at a time, and
-// expects the checks of each bug's stage to catch it. It plants all of them with -own.all, only the three in always
-// if INSIDEETCD_ALL is set, and otherwise none.
+// expects the checks of each bug's stage to catch it. The flag -own.all selects all of the bugs, and INSIDEETCD_ALL
+// selects only the three that are listed below. With neither, no bug is planted.
 func TestTheJudgeFindsClassicBugs(t *testing.T) {
 	l, err := track.Load(clone)
 	require.NoError(t, err)

@@ -111,9 +111,9 @@ func TestEmbeddedV2RequestIsDecodedToo(t *testing.T) {
 	require.Equal(t, "/1/k", v2.Path)
 }
 
-// The field v2 is declared as bytes, so the generated decoder accepts even "PUT", which is not an encoded
-// Request. DecodeRaftEntry must notice that, and read the whole entry as a bare v2 Request instead. That
-// succeeds, because field 2 of a Request is its method.
+// DecodeRaftEntry must not take an entry for an InternalRaftRequest if its V2 field is not a valid Request, even
+// though the generated decoder accepts any bytes there. It must read the whole entry as a bare v2 Request
+// instead. Both messages use field number 2, so the V2 field becomes the Request's method.
 func TestEmbeddedV2RequestIsDecodedStrictly(t *testing.T) {
 	data, err := (&InternalRaftRequest{ID: 7, V2: []byte("PUT")}).MarshalVTStrict()
 	require.NoError(t, err)

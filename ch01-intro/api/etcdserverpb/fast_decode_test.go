@@ -15,8 +15,8 @@ func largePut(t testing.TB) []byte {
 	return data
 }
 
-// largePut encodes a put whose value is a long run of the letter v. The decoded value must point to where that
-// run begins in the input.
+// The decoded value must share memory with the input. The value is a long run of the letter v, so the test
+// compares its address with that of the first v in the input.
 func TestALargeValueIsNotCopied(t *testing.T) {
 	data := largePut(t)
 	r, _, err := DecodeRaftEntry(data)

@@ -46,8 +46,8 @@ func TestEncodingMatchesTheProtobufLibrary(t *testing.T) {
 	wiretest.CheckWriting(t, s, "Metadata", 2, etcdserverpb.Metadata{})
 }
 
-// The recording holds v2 requests and WAL metadata that etcd 3.4.23 wrote. CheckBytes decodes each of them,
-// and checks that encoding it again gives the same bytes.
+// The v2 requests and the WAL metadata that etcd 3.4.23 wrote must decode to the right values. CheckBytes also
+// checks that they encode to the same bytes again.
 func TestRecordedRequests(t *testing.T) {
 	recorded := wiretest.Recorded(t, recordedPath)
 	var requests []string

@@ -18,8 +18,8 @@ var example = RawKeyValue{
 	0x30, 7,
 }
 
-// The variable example holds the encoded bytes that RawKeyValue's doc comment shows. They must be the encoding
-// of kv, and both the accessors and Decode must read kv's fields back from them.
+// The example in RawKeyValue's doc comment must be correct. Its bytes must be the encoding of kv, and both the
+// accessors and Decode must read kv's fields back from them.
 func TestDocCommentExample(t *testing.T) {
 	kv := &KeyValue{Key: []byte("k"), CreateRevision: 2, ModRevision: 2, Version: 1, Value: []byte("v"), Lease: 7}
 	b, err := kv.MarshalVTStrict()
@@ -74,10 +74,10 @@ func TestAppendingToTheKeyDoesNotOverwriteTheNextField(t *testing.T) {
 	require.Equal(t, example, r)
 }
 
-// The tag 0x0a begins the key, and 0x10 begins the create revision, which no case holds in full. In each case,
-// key is what Key must return, which is empty if the damage is in the key itself. WithoutValue must leave the
-// bytes as they are, and Decode must refuse every input except the empty one.
+// If an encoding is damaged, the accessors return the fields before the damage, and zero values for the rest.
+// WithoutValue leaves such bytes as they are, and Decode refuses them.
 func TestAccessorsReturnTheFieldsBeforeDamagedBytes(t *testing.T) {
+	// The tag 0x0a begins the key, and 0x10 begins the create revision.
 	for _, c := range []struct {
 		name string
 		raw  RawKeyValue
@@ -183,8 +183,8 @@ func isIntact(r RawKeyValue) bool {
 	return ok
 }
 
-// The test truncates an encoding and changes a few of its bytes, as a damaged disk might. If isIntact, which
-// asks RawKeyValue.Header, still accepts the bytes, then Decode must accept them too.
+// Decode must accept any bytes that RawKeyValue.Header reports as intact. The test truncates an encoding and
+// changes a few of its bytes, as a damaged disk might.
 func TestIntactBytesCanBeDecoded(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		raw, err := (&KeyValue{

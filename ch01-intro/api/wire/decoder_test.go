@@ -66,10 +66,11 @@ func TestDecoderAcceptsPackedAndUnpackedRepeatedFields(t *testing.T) {
 	require.Equal(t, []uint64{1, 2, 3, 4}, p.numbers)
 }
 
-// An error names the message, the field and the offset within the outermost input. In each case, the error must
-// begin with the text in where, and end with the text in what. The tags 0x08, 0x12, 0x1a and 0x22 begin the
-// fields 1 to 4 of a parcel: a number, bytes, a nested parcel and a list of numbers.
+// An error begins with the location of the damage (the message, the field and the offset within the outermost
+// input), and ends with its cause.
 func TestDecoderErrors(t *testing.T) {
+	// The tags 0x08, 0x12, 0x1a and 0x22 begin the fields 1 to 4 of a parcel: a number, bytes, a nested parcel
+	// and a list of numbers.
 	for _, c := range []struct {
 		name, where, what string
 		in                []byte

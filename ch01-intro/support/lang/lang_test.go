@@ -65,10 +65,10 @@ func TestAStoryIsPrintedInOneLanguage(t *testing.T) {
 	}
 }
 
-// Each key of the map is a line, and its value holds the lines that Fold must break it into, for a pageWidth of
-// 97 columns. A Chinese character takes two columns and three bytes, so half[3:] is one character shorter than
-// half.
+// Fold breaks English between words and Chinese between characters, so that the parts fit in pageWidth (97
+// columns) where possible.
 func TestALongLineIsFolded(t *testing.T) {
+	// A Chinese character takes three bytes, so half[3:] is one character shorter than half.
 	word, half := strings.Repeat("x", 60), strings.Repeat("字", 48) // 60 and 96 columns
 	for line, want := range map[string][]string{
 		"short":                              {"short"},
@@ -85,8 +85,8 @@ func TestALongLineIsFolded(t *testing.T) {
 	}
 }
 
-// Simplify converts both characters and vocabulary. Unsettled lists what Simplify cannot convert reliably:
-// nothing in the texts of the map, but an ambiguous word and an unknown character in the last text.
+// Simplify converts Traditional Chinese to Simplified Chinese, both the characters and the vocabulary. The
+// function Unsettled lists the parts of a text that cannot be converted reliably.
 func TestSimplify(t *testing.T) {
 	for traditional, want := range map[string]string{
 		"「日誌複製」的訊息":                       "“日志复制”的消息",
@@ -98,6 +98,7 @@ func TestSimplify(t *testing.T) {
 		require.Equal(t, want, Simplify(traditional))
 		require.Empty(t, Unsettled(traditional))
 	}
+	// 儲存 is an ambiguous word, and 龜 is an unknown character.
 	require.Equal(t, []string{"儲存", "龜"}, Unsettled("儲存，龜"))
 }
 

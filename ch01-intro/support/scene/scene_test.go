@@ -10,8 +10,9 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// Each case gives a command line of a chapter's program, the exit status, and text that stdout and stderr
-// must contain. An empty text means that nothing may be written to that stream.
+// A chapter's program plays the tour if it has no arguments, and otherwise lists the scenes or plays the named
+// one. It exits with status 1 if a scene fails, and with status 2 if the command line is wrong. An empty stdout
+// or stderr in the table means that nothing may be written to that stream.
 func TestTheCommandLine(t *testing.T) {
 	t.Setenv("LC_ALL", "en")
 	vote := lang.Text{EN: "a vote", ZH: "投票"}

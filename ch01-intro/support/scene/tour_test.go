@@ -33,9 +33,9 @@ func TestMain(m *testing.M) {
 	Main(Tour{}, Scene{Name: "night", Play: night, Virtual: true}, Scene{Name: "broken", Play: broken})
 }
 
-// The tour plays both paragraphs of the scene "night" (see TestMain), which sleeps for eight hours of virtual
-// time, starting at midnight. Each paragraph must follow its introduction, and the tour must then print the
-// lesson and the next command.
+// A tour prints each part after its introduction, and ends with the lesson and the next command. It must
+// continue even if a scene runs in virtual time. The scene "night" (see TestMain) does so, and sleeps from
+// midnight until 8:00.
 func TestATourContinuesAfterASceneInVirtualTime(t *testing.T) {
 	t.Setenv(asChapter, "1")
 	tour := Tour{
@@ -66,10 +66,9 @@ ch00-sleep/README.zh-TW.md`)
 	require.Contains(t, out.String(), "go run ./ch01-intro       下一章")
 }
 
-// With asChapter set, the test binary acts as the program that plays the scenes (see TestMain). The scene
-// "broken" fails its check "one leader", so the tour must not continue with "night".
+// The scene "broken" fails its check "one leader", so the tour must report that and must not play "night".
 func TestATourStopsAtASceneThatFails(t *testing.T) {
-	t.Setenv(asChapter, "1")
+	t.Setenv(asChapter, "1") // Make the test binary play the scenes (see TestMain).
 	tour := Tour{Parts: []Part{{Scene: "broken"}, {Scene: "night"}}}
 
 	var out strings.Builder

@@ -69,14 +69,14 @@ func (s *skipping) Fatalf(format string, args ...any) {
 	s.ended += "fail: " + fmt.Sprintf(format, args...)
 }
 
-// If etcd is not installed, Reference normally skips the test. If the environment variable allTests is set,
-// Reference fails the test instead. The type skipping records which of the two happened.
+// If etcd is not installed, Reference normally skips the test. If the environment variable named by allTests is
+// set, Reference fails the test instead.
 func TestAMissingProgramSkipsOrFailsTheTest(t *testing.T) {
 	t.Setenv("PATH", t.TempDir())
 	wants := map[string]string{"": "skip: NOT COMPARED: ", "1": "fail: " + allTests + " is set, but "}
 	for required, want := range wants {
 		t.Setenv(allTests, required)
-		var test skipping
+		var test skipping // This fake test records whether it was skipped or failed.
 		Reference(&test)
 		require.Contains(t, test.ended, want)
 		require.Contains(t, test.ended, `exec: "etcd"`)

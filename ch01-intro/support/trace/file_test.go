@@ -24,9 +24,9 @@ func write(t *testing.T, path, name string, steps func(hop.Hook)) []Event {
 	return events
 }
 
-// A leader and a follower each record their part of one write in a file of their own. The test checks one of the
-// follower's events in full, and then the merged trace, in which the follower's lines are indented. Merge
-// renames the members to S1 and S2, and the request to #1.
+// A leader and a follower each trace the same request in a file of their own. Merge must combine the files into
+// one trace, in which the members are called S1 and S2, and the request #1. The test indents the follower's
+// lines.
 func TestTheFilesOfServersAreMerged(t *testing.T) {
 	const m1, m2, request = 0x8e9e05c52164694d, 0x91bc3c398fb3c146, 0x694d7587dd5a2c04
 	dir := t.TempDir()

@@ -50,9 +50,8 @@ func TestATraceRoundTrips(t *testing.T) {
 	require.Equal(t, want, got)
 }
 
-// Read tolerates a truncated last line and unknown fields, but refuses invalid JSON and later versions. In
-// each case, wants is a part of the expected error, or empty for no error, and events is the number of events
-// returned.
+// Read tolerates a truncated last line and unknown fields, but refuses invalid JSON and later versions. When it
+// fails, it still returns the events before the bad line.
 func TestReadRefusesOtherFiles(t *testing.T) {
 	good := `{"v":1,"seq":1,"at":0,"kind":"run"}` + "\n"
 	for _, c := range []struct {

@@ -9,9 +9,9 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// A cue is a comment in a walk that links the text to a moment of an animation (see Cue). An English cue must
-// name that moment, whereas a Chinese cue may give only its sentence. The test inserts each cue at line 27 of
-// the sample walk.
+// A cue is a comment in a walk that links the text to a moment of an animation (see Cue). Parse must split a cue
+// into its fields. An English cue must name the moment, whereas a Chinese cue must not. The test inserts each
+// cue at line 27 of the sample walk.
 func TestCues(t *testing.T) {
 	parse := func(l lang.Language, text, cue string) (Walk, error) {
 		text = strings.Replace(text, "The state.", "The state.\n\n<!-- cue: "+cue+" -->", 1)
@@ -41,9 +41,9 @@ func TestCues(t *testing.T) {
 	}
 }
 
-// Only the comments that begin with "figure:" get a numbered picture. A figure marked "without" shows the bug
-// that the nearest command above it plants. For the first figure, that is the command "labs without a-bug" in
-// the sample walk.
+// Only the comments that begin with "figure:" get a numbered picture. A figure marked "without" shows a planted
+// bug, which it takes from the nearest command above it. For the first figure, that command is "labs without
+// a-bug" in the sample walk.
 func TestFiguresAreNumberedAndShowTheNearestBug(t *testing.T) {
 	text := strings.Replace(english, "Two leaders.", `<!-- figure: One. | election 1 without -->
 

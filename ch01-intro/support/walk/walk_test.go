@@ -82,8 +82,8 @@ func files(en, zh string) fstest.MapFS {
 	return fstest.MapFS{"ch02/book/en/2.1.md": file(en), "ch02/book/zh-TW/2.1.md": file(zh)}
 }
 
-// Read must find the title, questions, stops (numbered sections about one declaration), commands and sections
-// of the sample walk in the constant english. The numbers such as 23 and 27 are line numbers in that text.
+// Read must find the title, questions, stops (numbered sections about one declaration), commands and sections of
+// the English sample walk. The numbers such as 23 and 27 are line numbers in the sample.
 func TestRead(t *testing.T) {
 	walks, err := Read(files(english, chinese), lang.English)
 	require.NoError(t, err)
@@ -241,9 +241,9 @@ func TestBothLanguagesAreTheSameWalk(t *testing.T) {
 	require.ErrorContains(t, err, "ch02/book/zh-CN/2.1.md")
 }
 
-// An excerpt shows the selected lines together with the code that encloses them, and replaces the rest with
-// "// ...". In want, a "|" stands for a line break. Excerpt fails if the selected text is only in a comment,
-// if a span ends before it begins, or if the result is too long.
+// An excerpt shows the selected lines together with the code that encloses them, and replaces the rest with "//
+// ...". Excerpt fails if the selected text is only in a comment, if a span ends before it begins, or if the
+// result is too long.
 func TestExcerpt(t *testing.T) {
 	d := Declaration{Source: `// f is long.
 //
@@ -264,6 +264,7 @@ func f() {
 		j()
 	}
 }`}
+	// In the expected excerpts, a "|" stands for a line break.
 	const begin = "// f is long.|func f() {|"
 	for _, c := range []struct {
 		name  string
@@ -355,8 +356,8 @@ const First, Second = 1, 2
 	require.Error(t, err)
 }
 
-// A translation takes as many lines as the comment that it replaces. Item 2 has no translation, so it stays in
-// English, and the argument of say is a string, so it is not touched.
+// A translation takes as many lines as the comment that it replaces. A comment that has no translation (item 2)
+// stays in English, and a string that looks like a comment is not touched.
 func TestATranslationKeepsTheNumberOfEveryLine(t *testing.T) {
 	const source = `// grow makes room,
 // and has two rules:
@@ -397,12 +398,12 @@ func TestAPlaceRoundTripsThroughItsURL(t *testing.T) {
 	assert.False(t, ok, "another release")
 }
 
-// The result has one character for each of the lines 100 to 121: "x" if the line is shown, "." if it is the
-// first of an omitted run, and "-" for the rest of that run. Lines 103 and 115 are shown with three lines
-// after each. Of the remaining runs, only the one of eight lines is long enough to be omitted.
+// SelectAround shows the given lines and the three that follow each. It omits the other lines only where at
+// least six of them are in a row, which here is true only of lines 107 to 114.
 func TestSelectAroundFoldsOnlyLongRuns(t *testing.T) {
 	d := Declaration{FirstLine: 100, Source: "func f() {\n" + strings.Repeat("a()\n", 20) + "}"}
 	var got []byte
+	// Write "x" for a line that is shown, "." for the first omitted line, and "-" for the other omitted lines.
 	for _, kind := range d.SelectAround([]int{103, 115}) {
 		got = append(got, "-x."[kind])
 	}

@@ -19,9 +19,7 @@ func steps(t *testing.T, s Scene, acts ...Act) record.Recording {
 	return r
 }
 
-// A scene can be recorded for an animation, or played as a script. Both must give the same lines of output. The
-// recording must not be cut short by a size limit (Full), and it ends with a violated invariant (Broken) exactly
-// if the script expects a history that is not linearizable.
+// A scene can be recorded for an animation, or played as a script. Both must give the same lines of output.
 func TestARecordingShowsWhatItsScriptPrints(t *testing.T) {
 	for _, scene := range Scenes() {
 		r := steps(t, scene)
@@ -31,9 +29,10 @@ func TestARecordingShowsWhatItsScriptPrints(t *testing.T) {
 			require.Equal(t, p.Comment.EN != "", p.Title.ZH != "",
 				"%s %d: a paragraph with a comment needs a title", scene.Script, p.Number)
 		}
+		// The recording ends with a violation exactly if the script expects a history that is not linearizable.
 		stale := slices.Contains(lines, "expect not linearizable")
 		require.Equal(t, stale, r.Steps[len(r.Steps)-1].Broken != 0, scene.Name)
-		require.False(t, r.Full, scene.Name)
+		require.False(t, r.Full, scene.Name) // The size limit must not have cut the recording short.
 
 		// Leave out the commands that do not change the cluster, such as expectations.
 		lines = slices.DeleteFunc(lines, func(line string) bool {
@@ -80,9 +79,9 @@ func TestAnActLosesOneMessage(t *testing.T) {
 	require.Equal(t, branch.Start, branch.Messages[1].Ended)
 }
 
-// A move is one small change, such as a tick or a delivery, and move n is recorded as step n-1. RecordUntil
-// keeps only the last windowMoves moves, here those up to move 500. Their steps must be the same as in the full
-// recording.
+// RecordUntil keeps only a window at the end of a run, here the last windowMoves moves up to move 500. The steps
+// in the window must be the same as in the full recording. A move is one small change, such as a tick or a
+// delivery, and move n is recorded as step n-1.
 func TestAWindowShowsTheSameRun(t *testing.T) {
 	scene := NewScene("nodes=5 heartbeat=3")
 	acts := []Act{{50, "crash 3"}, {400, "restart 3"}, {900, "heal"}}
@@ -109,11 +108,11 @@ func TestADelayedMessageIsOvertaken(t *testing.T) {
 	require.Greater(t, branch.Messages[0].Ended, branch.Messages[10].Ended)
 }
 
-// An Act inserts a command after the given number of moves, such as ticks and deliveries. A command that would
-// run almost forever is cut short, and the recording is marked as Full. In the second half, each key of the map
-// is a part of the error with which Record must refuse the acts.
+// If the user inserts a command that would run almost forever, the recording is cut short and marked as Full.
+// Record refuses inserted commands (acts) that are too many, too long, invalid or out of order.
 func TestARecordingIsBounded(t *testing.T) {
 	scene := NewScene("nodes=3")
+	// An Act holds the number of the move after which it is inserted, and the command.
 	for _, endless := range []string{"run 2000000000", "tick 1 2000000000"} {
 		require.True(t, steps(t, scene, Act{1, endless}).Full, endless)
 	}

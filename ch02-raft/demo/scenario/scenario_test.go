@@ -12,8 +12,8 @@ import (
 	"insideetcd/ch02-raft/sim/paperengine"
 )
 
-// TestScripts plays every script. After a change, read the diff before you accept it with -rewrite,
-// because each line describes something that Raft does.
+// Every script must print the output that is recorded in it. After a change, read the diff before you accept it
+// with -rewrite, because each line describes something that Raft does.
 func TestScripts(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		p := NewPlayer(paperengine.Engine{})
@@ -62,7 +62,7 @@ func TestABriefStoryPrintsOnlyTheMainEvents(t *testing.T) {
 }
 
 // A block of a script must have a comment either in both languages or in neither, and no comment may be wider
-// than 98 columns. The last two checks show how In selects the comments of one language.
+// than 98 columns.
 func TestEachStepHasCommentsInBothLanguages(t *testing.T) {
 	for _, name := range Names() {
 		text, err := Text(name)
@@ -78,6 +78,7 @@ func TestEachStepHasCommentsInBothLanguages(t *testing.T) {
 			}
 		}
 	}
+	// The function In keeps only the comments of one language.
 	require.Equal(t, "# one\nrun 1\n", In("# one\n#zh 一\nrun 1\n", lang.English))
 	require.Equal(t, "# 一\nrun 1\n", In("# one\n#zh 一\nrun 1\n", lang.Traditional))
 }
@@ -110,9 +111,9 @@ func TestNothingHappensWithoutACommand(t *testing.T) {
 	require.Equal(t, "S2 → S3 RequestVote term 1 (last 0/t0)\n", out)
 }
 
-// Both followers have slow disks, so they hold entry 2 without having synced it, which "log" shows with
-// parentheses. The write is acknowledged once one follower syncs. If both crash instead, only S3 keeps the
-// entry, because keep=1 lets one record reach its disk.
+// A follower acknowledges an entry only after its disk has synced it, so the proposal succeeds once one of the
+// two slow followers syncs. The "log" command shows an unsynced entry in parentheses. A crash loses such an
+// entry, unless keep=1 lets one record reach the disk.
 func TestASlowDiskDelaysReplies(t *testing.T) {
 	steps := []string{"elect 1", "run 1", "slow 2", "slow 3", "propose 1 x=5", "deliver"}
 	out, err := play(t, append(steps, "log")...)
@@ -128,9 +129,9 @@ func TestASlowDiskDelaysReplies(t *testing.T) {
 		"a crash loses what was not synced, except for the records that reached the disk")
 }
 
-// The old leader S1 is in the minority of a partition, while the new leader S3 writes x=6. The history is
-// linearizable until S1 serves a read from its own state. After the partition heals, all five servers have
-// the new value.
+// A script must detect a stale read. The old leader S1 is in the minority of a partition, while the new leader
+// S3 writes x=6. The history is linearizable until S1 serves a read from its own state. After the partition
+// heals, all five servers have the new value.
 func TestPartitionsAndHistories(t *testing.T) {
 	steps := []string{"cluster nodes=5", "elect 1", "propose 1 x=5", "run 1",
 		"partition 1 2 | 3 4 5", "elect 3", "propose 3 x=6", "run 1"}
@@ -145,8 +146,8 @@ func TestPartitionsAndHistories(t *testing.T) {
 	require.Equal(t, 5, strings.Count(out, "x=6"))
 }
 
-// Each key of the map is a false expectation or an invalid command, and its value is the error. Before it, S1
-// wins term 1, and commits its empty entry and x=5 as entries 1 and 2.
+// A false expectation or an invalid command must fail with an error that says what is wrong. Before each line of
+// the table is played, S1 wins term 1, and commits its empty entry and x=5 as entries 1 and 2.
 func TestExpectationsCanFail(t *testing.T) {
 	for line, problem := range map[string]string{
 		"expect leader 2":         "expected leader: 2, got: 1",
@@ -189,8 +190,8 @@ type unfinishedEngine struct{ sim.Engine }
 
 func (unfinishedEngine) Name() string { panic("not written yet") }
 
-// unfinishedEngine panics with "not written yet". The output has only one panic, because the commands after
-// "elect 1" must not run.
+// If the engine panics, Run returns the panic as an error and skips the remaining commands. The output therefore
+// shows only the panic of "elect 1".
 func TestAPanicEndsTheScript(t *testing.T) {
 	output, err := Run(unfinishedEngine{}, "elect 1\nlog\n\nelect 2\n")
 	require.ErrorContains(t, err, "elect 1: panic: not written yet")

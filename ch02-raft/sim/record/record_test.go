@@ -81,11 +81,10 @@ func TestTheTracesOfTwoServersShowAnEntryInFlight(t *testing.T) {
 	require.Equal(t, []Entry{{Index: 9, Synced: true}}, r.Logs[end[1].Log], "a follower's trace does not tell the term")
 }
 
-// Each key of the map is an invalid file, and its value is a part of the expected error. The constant step is
-// a valid recording of one step and one node, without its closing brace. Each field that is appended to it
-// makes it refer to a step, a log, a text or a node that does not exist. A file that never ends must be
-// refused too.
+// Read must refuse a file that is empty, malformed or endless. It must also refuse a recording that refers to a
+// step, a log, a text or a node that does not exist.
 func TestABadFileIsRefused(t *testing.T) {
+	// This is a valid recording of one step and one node, except that its closing brace is missing.
 	const step = `{"steps":[{"lines":["x"],"nodes":[{"log":0}]}],"texts":[{}],"logs":[[]]`
 	for text, want := range map[string]string{
 		"":                    "0 servers",

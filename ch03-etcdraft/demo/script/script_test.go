@@ -12,7 +12,7 @@ import (
 	"insideetcd/ch02-raft/demo/scenario"
 )
 
-// Each file in testdata is a script of commands with their expected output. If the output changes, read the
+// Every script in testdata must print the output that is recorded in it. If the output changes, read the
 // difference before you accept it with -rewrite.
 func TestScripts(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {

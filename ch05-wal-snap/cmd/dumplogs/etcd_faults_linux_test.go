@@ -76,10 +76,12 @@ func replacedEntry(index, term uint64) raftpb.Entry {
 	return raftpb.Entry{Index: index, Term: term, Data: r.AppendTo(nil)}
 }
 
-// The log holds two versions of the last two entries before a snapshot. A former leader wrote the first
-// version, followed by two more entries, and its successor replaced all four. A reader that starts at the
-// snapshot must not return the two extra entries, but etcd does. Every replacedEntry writes the key /ghost, so
-// that key shows that etcd has applied one.
+// This test demonstrates a bug in etcd 3.4: when it reads its log from a snapshot, it restores entries that a
+// later leader had replaced. Package wal must not.
+//
+// A former leader wrote four entries, of which the last two lie beyond the snapshot's index. Its successor
+// overwrote the first two, which discards all four. Each of the four puts the key /ghost, so finding that key
+// shows that etcd has applied one.
 func TestEtcdRestoresEntriesThatASnapshotReplaced(t *testing.T) {
 	w := runEtcdUntilSnapshot(t)
 	at, term := w.snapshot.Metadata.Index, w.state.Term
@@ -103,9 +105,10 @@ func TestEtcdRestoresEntriesThatASnapshotReplaced(t *testing.T) {
 	require.Contains(t, e.contents(), "/ghost", "etcd is known to restore and commit the replaced entries")
 }
 
-// A Ready contains a snapshot from the leader and an entry that follows it. The entry reaches the disk,
-// but the HardState that makes the snapshot valid does not, which leaves a gap in the log. This can
-// happen because etcd 3.4 writes the entry first. Package durable writes the HardState first.
+// This test demonstrates a bug in etcd 3.4: a crash can leave a gap in its log, and etcd then refuses to
+// start. When a Ready contains a snapshot from the leader and an entry that follows it, etcd saves the entry
+// before the HardState that makes the snapshot valid. The test builds the log that a crash between the two
+// leaves behind. Package durable avoids the gap by saving the HardState first.
 func TestEtcdWritesAGapThatItCannotRead(t *testing.T) {
 	w := runEtcdUntilSnapshot(t)
 	at, term := w.snapshot.Metadata.Index, w.snapshot.Metadata.Term

@@ -203,8 +203,9 @@ func requests(ents []raftpb.Entry) (all []string) {
 	return all
 }
 
-// Every write that was sent to Debian's etcd must be found in its log, in order. The test reads the log
-// from its beginning and then from each of its snapshots.
+// Every write request that was sent to Debian's etcd must be found in its log, in order. The test reads the
+// log from its beginning and then from each of its snapshots. Finally, the log's listing must have a line for
+// each entry.
 func TestDebianEtcdsLogIsReadCompletely(t *testing.T) {
 	w := runEtcd(t)
 	walDir, snapDir := filepath.Join(w.dir, "member", "wal"), filepath.Join(w.dir, "member", "snap")

@@ -272,8 +272,9 @@ func TestAllMembersKilledAtOnceKeepAcknowledgedWrites(t *testing.T) {
 	require.NoError(t, sim.Linearizable(c.history))
 }
 
-// Each key of the map is a command line that must fail, and its value is a part of the expected error. The
-// directory busy holds a log that is locked, and taken is an address that is already in use.
+// An invalid command line must fail with an error that says what is wrong or what to do. The first five cases
+// are malformed. The other four name an address that is in use, a locked log, a directory that cannot be
+// created, and another member's log.
 func TestStartupErrorsSuggestAFix(t *testing.T) {
 	dir, busy := t.TempDir(), filepath.Join(t.TempDir(), "busy")
 	holder, err := openLog(nil, busy, 1)

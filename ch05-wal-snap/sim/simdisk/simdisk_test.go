@@ -141,8 +141,9 @@ func TestASectorHoldsOneOfItsVersions(t *testing.T) {
 	require.Len(t, got, 3, "%v", got)
 }
 
-// A synced file is truncated and then extended again, without another sync. After a power cut it must be in
-// one of the three states that it has had, and each of them must occur for some seed.
+// A synced file is truncated and then extended again, without another sync. A power cut may undo the extension
+// or both steps, but the extended part must never hold a mix of zeros and truncated data. Each of the file's
+// three states must occur for some seed.
 func TestTruncatedDataDoesNotReturn(t *testing.T) {
 	got := outcomes(t, AnyOrder, func(b *bench) {
 		b.write("abcdef", 0)
@@ -155,8 +156,9 @@ func TestTruncatedDataDoesNotReturn(t *testing.T) {
 	require.Len(t, got, 3)
 }
 
-// The story renames f to g and creates the file new. A power cut may undo either change, although the files
-// were synced. Once the directory is synced, both changes survive for all 200 seeds.
+// A power cut may undo a rename or the creation of a file, even if the files themselves were synced. Here "f"
+// is renamed to "g", and "new" is created. Once the directory is synced, both changes survive for all 200
+// seeds.
 func TestNamesNeedTheirDirectorySynced(t *testing.T) {
 	story := func(b *bench) {
 		require.NoError(b, b.f.Sync())

@@ -60,7 +60,7 @@ func TestSeeds(t *testing.T) {
 			require.Positive(t, n, "no run had %s: the test does not cover it", what)
 		}
 
-		// The list moments holds the kinds of disk call at which a fault can be injected.
+		// A crash must also have preceded every kind of disk call at which a fault can be injected.
 		for i, op := range moments {
 			require.Positive(t, counts.Moments[i], "no crash came before a %s: the test does not cover it", op)
 		}

@@ -19,8 +19,8 @@ message snapshot {
 }
 `
 
-// CheckWriting compares the two encodings for random values, drawn with seed 1, and for the listed edge cases:
-// nil data and empty data.
+// The hand-written encoder must produce the same bytes as the protobuf library, for nil data, for empty data,
+// and for random values drawn with seed 1.
 func TestEncodingMatchesTheProtobufLibrary(t *testing.T) {
 	s := wiretest.Compile(t, layout)
 	wiretest.CheckWriting(t, s, "snapshot", 1, snappb.Snapshot{}, snappb.Snapshot{Data: []byte{}})

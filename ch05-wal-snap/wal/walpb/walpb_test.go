@@ -24,8 +24,8 @@ message Snapshot {
 
 const recordedPath = "testdata/etcd-3.4.23.txt"
 
-// Each call compares the two encodings of one message type, for random values and for the edge cases that it
-// lists. The number is the seed of the random values.
+// The hand-written code must encode each message type to the same bytes as the protobuf library. CheckWriting
+// compares the two for the listed edge cases, and for random values from the given seed.
 func TestEncodingMatchesTheProtobufLibrary(t *testing.T) {
 	s := wiretest.Compile(t, layout)
 	wiretest.CheckWriting(t, s, "Record", 1, walpb.Record{}, walpb.Record{Type: -1, Crc: 1<<32 - 1, Data: []byte{}})

@@ -48,8 +48,8 @@ var everything = Watch{Key: []byte{0}, RangeEnd: []byte{0}, StartRev: 2}
 // Check must find no violation in any of these streams.
 //
 // The history is a2 b2 a3 a4 c4 b5, where a3 stands for the change of key a at revision 3, and a4 is the only
-// deletion. The first argument of events is the response's revision. Through is the revision up to which all
-// events must have arrived.
+// deletion. events(3, a3) is a response at revision 3 that carries a3. Watch.Through is the revision up to which
+// all events must have arrived.
 func TestGoodStreams(t *testing.T) {
 	from := func(rev int64) Watch {
 		w := everything
@@ -90,7 +90,7 @@ func TestGoodStreams(t *testing.T) {
 // may lack its prev_kv. An event at 5 must still have its prev_kv.
 //
 // The history is a2 b2 a3 a4 c4 b5, where a3 stands for the change of key a at revision 3, and a4 is the only
-// deletion. Through is the revision up to which all events must have arrived. The watch named everything
+// deletion. Watch.Through is the revision up to which all events must have arrived. The watch named everything
 // covers all keys from revision 2.
 func TestCompactionExcusesMissingEvents(t *testing.T) {
 	h := history(t)
@@ -113,8 +113,8 @@ func TestCompactionExcusesMissingEvents(t *testing.T) {
 // Each stream breaks one guarantee. Check must report that guarantee and no other.
 //
 // The history is a2 b2 a3 a4 c4 b5, where a3 stands for the change of key a at revision 3, and a4 is the only
-// deletion. The first argument of events is the response's revision. Through is the revision up to which all
-// events must have arrived.
+// deletion. events(3, a3) is a response at revision 3 that carries a3. Watch.Through is the revision up to which
+// all events must have arrived.
 func TestEachGuaranteeCanBeBroken(t *testing.T) {
 	keyA := Watch{Key: []byte("a"), StartRev: 2}
 	keyZ := Watch{Key: []byte("z"), StartRev: 2} // This key has no events.

@@ -17,8 +17,9 @@ func serve(h http.Handler, method, target, body string) *httptest.ResponseRecord
 	return w
 }
 
-// The requests are sent in order, and the last column is the log level afterward, which a refused request must
-// not change. The status codes and bodies were recorded with curl from etcd 3.4.23.
+// A valid request sets the log level, and an invalid one gets status 400 and leaves the level as it was. The
+// requests are sent in order, and the last column is the level afterward. The responses were recorded from etcd
+// 3.4.23.
 func TestTheLogLevelChanges(t *testing.T) {
 	var level slog.LevelVar
 	h := LogLevelHandler(slog.New(slog.DiscardHandler), &level, func(*http.Request) bool { return true })
@@ -59,9 +60,11 @@ func TestDebugVarsAreJSON(t *testing.T) {
 	}
 }
 
-// In this test, a request without an Authorization header counts as coming from root. The protected handler
-// always responds with 404, so that status means that the request was let through.
+// Only root may use the paths under /debug/inside/, and only from this machine. Requests from web pages are
+// refused.
 func TestOnlyLocalRootMayUseDebugInside(t *testing.T) {
+	// A request without an Authorization header counts as coming from root. The protected handler always responds
+	// with 404, so that status means that the request was let through.
 	isRoot := func(r *http.Request) bool { return r.Header.Get("Authorization") == "" }
 	for name, row := range map[string]struct {
 		change func(*http.Request)

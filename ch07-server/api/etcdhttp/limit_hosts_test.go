@@ -10,7 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The status codes are those that etcd 3.4 returns for hosts that are and are not on the list.
+// A request without TLS is served only if its Host header is on the list of allowed hosts. Otherwise it gets
+// status 421 (Misdirected Request), as in etcd 3.4.
 func TestAllowedHosts(t *testing.T) {
 	served := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusOK) })
 	for _, c := range []struct {

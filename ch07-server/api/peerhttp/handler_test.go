@@ -97,7 +97,7 @@ func TestRaftPathsAreUnknown(t *testing.T) {
 	}
 }
 
-// A cluster that has just been created has no members and no version yet.
+// A cluster that has just been created reports an empty member list, and "not_decided" as its version.
 func TestAClusterWithoutMembers(t *testing.T) {
 	server := httptest.NewServer(NewPeerHandler(nil, fixed{id: 1}, nil, nil))
 	defer server.Close()

@@ -26,9 +26,8 @@ func (h hashed) HashHere(revision int64) (Hash, error) {
 	return Hash{}, h.err
 }
 
-// The table checks the handler against responses from etcd 3.4.23 with --logger=zap. Its second column is the
-// cluster ID that the request carries, if any. The rest of the test checks that the client, AskHash, understands
-// those responses.
+// The /members/hashkv handler must respond as etcd 3.4.23 does with --logger=zap. The client function AskHash must
+// turn those responses into a hash or an error.
 func TestPeersServeAndFetchHashes(t *testing.T) {
 	// The member has a hash for revision 3, and returns err for any other revision. Its cluster ID, recorded.id,
 	// is 257ba440f5157e3.
@@ -36,6 +35,8 @@ func TestPeersServeAndFetchHashes(t *testing.T) {
 		hashes: map[int64]Hash{3: {Sum: 4113788180, Revision: 5, CompactRevision: -1}}, err: mvcc.ErrFutureRev,
 	}
 	h := NewPeerHandler(nil, recorded, member, nil)
+
+	// The second column is the cluster ID that the request carries, if any.
 	for _, c := range []struct {
 		method, cluster, body string
 		status                int

@@ -26,9 +26,9 @@ func (leaderOfNothing) RenewHere(context.Context, lease.ID) (int64, error) {
 	return 0, lease.ErrLeaseNotFound
 }
 
-// An etcd 3.4 member opens a connection for each request that it forwards concurrently, and keeps up to 1,024 of
-// them open. Those must not use up the connections that Raft needs. When the port is nearly full, it therefore
-// closes the connection of a forwarded request right after the response.
+// When the peer port is nearly full, the server closes the connection of a forwarded request right after the
+// response, to leave room for Raft. This is needed because an etcd 3.4 member opens a connection for each request
+// that it forwards concurrently, and keeps up to 1,024 of them open.
 func TestForwardedRequestsLeaveConnectionsForRaft(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const maxConns = 8

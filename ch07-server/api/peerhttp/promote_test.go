@@ -27,8 +27,9 @@ func (d *decided) PromoteHere(_ context.Context, id ids.ID) ([]*membership.Membe
 	return d.members, d.err
 }
 
-// The fake leader responds to the promotion of member 7 with err. If that is one of the membership errors
-// (isKnown), the caller gets that same error. Any other failure is reported as an HTTP error.
+// AskPromotion asks the leader to promote member 7, and returns the new member list. If the leader refuses with a
+// membership error, the caller gets that same error. Any other failure is reported as status 500. In each case,
+// err is the fake leader's result.
 func TestPromotionsAreRequestedFromTheLeader(t *testing.T) {
 	voter := &membership.Member{ID: 7, RaftAttributes: membership.RaftAttributes{PeerURLs: []string{"http://m7:2380"}}}
 	for _, c := range []struct {
@@ -59,6 +60,7 @@ func TestPromotionsAreRequestedFromTheLeader(t *testing.T) {
 	}
 }
 
+// A promotion request gets status 405 if it is not a POST, and 404 if the member ID is malformed or missing.
 func TestMalformedPromotionRequests(t *testing.T) {
 	h := NewPeerHandler(nil, fixed{id: 1}, &decided{}, nil)
 	for _, c := range []struct {

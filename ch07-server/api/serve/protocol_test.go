@@ -156,10 +156,9 @@ func TestAProxyCanOpenManyStreams(t *testing.T) {
 	s.StopClients(ended)
 }
 
-// Each row has the protocols that a kind of client offers in its TLS handshake (ALPN), and the HTTP/2 settings
-// that it sends first. The last column says whether the server should conclude that the client sends only gRPC. It
-// should if the client does not offer http/1.1, and either sets nothing but the window and header sizes or sets
-// the number of streams to 0.
+// The server concludes that a TLS client sends only gRPC if the client does not offer http/1.1 in its handshake
+// (ALPN), and its HTTP/2 settings look like those of a gRPC library. Such a library either sets nothing but the
+// window and header sizes, or sets the number of streams to 0.
 func TestWhichClientsSendOnlyGRPC(t *testing.T) {
 	l, config := tlsPort(t)
 	type settings = []http2.Setting

@@ -131,7 +131,8 @@ func TestOnePortWithTLSAndWithout(t *testing.T) {
 	}
 }
 
-// The request arrives one byte at a time, and begins with the same letters as the HTTP/2 preface.
+// The server reads the first bytes of a connection to choose between gRPC and HTTP, and must then pass those bytes
+// on to the handler. This HTTP request arrives one byte at a time, and begins with "PRI", like the HTTP/2 preface.
 func TestSlowBytesAreNotLost(t *testing.T) {
 	_, l := serving(t)
 	c := connect(t, l)

@@ -6,6 +6,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// A pattern that ends in a star permits every key that begins with the text before the star. Any other pattern
+// permits only the identical key.
 func TestPatterns(t *testing.T) {
 	for _, c := range []struct {
 		why      string

@@ -142,8 +142,8 @@ func TestAClientCertificateNamesAUser(t *testing.T) {
 	require.False(t, a.store.MayManage(certified("root", "ca")))
 }
 
-// When two changes to the same user race, neither may undo what the other has added. Joe starts with the role
-// reader, and must end up with all three roles.
+// When two changes to the same user race, neither may undo what the other has added (invariant 2 of Store). Joe
+// starts with the role "reader", and must end up with all three roles.
 func TestConcurrentChangesAreAllKept(t *testing.T) {
 	a := newAPI(t).enabled()
 

@@ -129,6 +129,8 @@ func TestTimeToLiveAtItsBounds(t *testing.T) {
 			require.GreaterOrEqual(t, m.last.Expiration, before, "TTL %q", c.ttl)
 		}
 	}
+
+	// Three seconds before the latest possible time, a TTL of 3 still fits, but a TTL of 4 does not.
 	now := time.Unix(0, math.MaxInt64-int64(3*time.Second))
 	require.EqualValues(t, int64(math.MaxInt64), expiration(now, 3))
 	require.Zero(t, expiration(now, 4))

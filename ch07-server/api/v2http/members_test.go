@@ -60,6 +60,8 @@ func TestMembers(t *testing.T) {
 	expect(m.ask("DELETE", "/v2/members/a1", ""), 500, `{"message":"Internal Server Error"}`)
 }
 
+// A request to add a member gets status 415 if it is sent as a form, and 400 if its JSON is malformed, is too
+// large or has no valid peer URL. No member is added.
 func TestMembersBadBodies(t *testing.T) {
 	m := newTestMember(t)
 	require.Equal(t, 415, m.ask("POST", "/v2/members", "peerURLs=x").status)
@@ -90,8 +92,8 @@ func (denied) MayUseKey(_ *http.Request, key string, write, _ bool) bool {
 func (denied) IsUser(*http.Request) bool    { return false }
 func (denied) MayManage(*http.Request) bool { return false }
 
-// The guard, denied, allows only reads outside /secret, so other key requests and changes to the members must
-// get status 401. Requests for /v2/auth must reach the auth handler, which here responds with StatusTeapot.
+// A request that the guard refuses must get status 401. This test's guard allows only reads outside /secret.
+// Requests for /v2/auth must reach the auth handler, which here responds with StatusTeapot.
 func TestGuard(t *testing.T) {
 	m := newTestMember(t)
 	m.put("/a")

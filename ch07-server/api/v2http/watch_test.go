@@ -67,8 +67,9 @@ func (m *testMember) put(key string) {
 	require.Less(m.t, m.ask("PUT", "/v2/keys"+key, "value=v").status, 300)
 }
 
-// An ordinary watch ends after one event, whereas a watch with stream=true continues. With waitIndex, a watch can
-// also return an event from the past. The method next returns "end" when the response has ended.
+// An ordinary watch ends after one event, whereas a watch with stream=true continues until its client disconnects.
+// With waitIndex, a watch can also return an event from the past. A call to next() returns the next event, or
+// "end" if the response has ended.
 func TestWatch(t *testing.T) {
 	m := newTestMember(t)
 	at, _ := m.serve()
@@ -130,14 +131,13 @@ func TestWatchersAreRemoved(t *testing.T) {
 	http.DefaultClient.CloseIdleConnections()
 }
 
-// Stopping the server must end the response of a streaming watch, which next reports as "end", and must remove the
-// watcher.
+// Stopping the server must end the response of a streaming watch, and must remove the watcher.
 func TestWatchesEndWithTheServer(t *testing.T) {
 	m := newTestMember(t)
 	at, stop := m.serve()
 	w := watch(t, at, "/a", "stream=true")
 	stop()
-	require.Equal(t, "end", w.next())
+	require.Equal(t, "end", w.next()) // w.next() returns "end" when the response has ended.
 	require.Zero(t, m.watchers())
 }
 

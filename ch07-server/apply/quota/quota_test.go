@@ -68,9 +68,9 @@ var (
 	}
 )
 
-// A put costs 256 bytes plus its key and value, and a lease costs 64 bytes. Of two branches, the more expensive
-// one counts. The last column is the cost as etcd 3.4 computes it, which ignores nested puts, and also the stored
-// value that a put with IgnoreValue writes again. Only the key "big" is already stored.
+// A put costs 256 bytes plus its key and value, and a lease costs 64 bytes. A transaction costs as much as its
+// more expensive branch. The last column is the cost in etcd 3.4, which charges neither for nested puts nor for a
+// value that a put keeps.
 func TestTheCostOfARequest(t *testing.T) {
 	stored := func(key []byte) int64 { return map[string]int64{"big": 1000}[string(key)] }
 	for _, c := range []struct {
@@ -114,8 +114,9 @@ func TestARequestThatExactlyFillsTheQuotaIsRefused(t *testing.T) {
 	}
 }
 
-// In each row, bytes is the configured quota and limit is the one that takes effect, where a limit of 0 means no
-// quota. With a huge database, requests that need space must be accepted only if there is no quota.
+// A configured quota of 0 selects the default, and a negative one turns the quota off, in which case Limit returns
+// 0. A quota above 8 GiB takes effect, but logs a warning. With a huge database, requests that need space must be
+// accepted only if the quota is off.
 func TestWhichLimitApplies(t *testing.T) {
 	for _, c := range []struct {
 		name         string

@@ -92,9 +92,9 @@ func scenario(t *testing.T, policy Policy, rev func(time.Duration) int64, fn fun
 	})
 }
 
-// The table, from the package comment, maps minutes to revisions. The compactor samples the revision every six
-// minutes. At 1h it compacts at the first sample, and at 2h at the newest sample that is more than an hour old,
-// which is from minute 54.
+// With a retention of one hour, the compactor compacts hourly, at a revision that it sampled about an hour before.
+// The table, from the package comment, maps minutes to revisions. The compaction at 1h uses the first sample
+// (revision 1). The one at 2h uses the newest sample that is more than an hour old (revision 170, from minute 54).
 func TestTheExampleInThePackageComment(t *testing.T) {
 	table := map[time.Duration]int64{0: 1, 6: 20, 12: 35, 54: 170, 60: 200, 66: 210, 120: 400}
 	rev := func(age time.Duration) (rev int64) {
@@ -110,9 +110,9 @@ func TestTheExampleInThePackageComment(t *testing.T) {
 	})
 }
 
-// Each expected string is the time of a compaction and its revision. The revision starts at 1, grows by one per
-// minute, and is sampled every six minutes. After the first 24 hours, the compactor runs hourly. At 25h, the newest
-// sample that is more than 24 hours old is revision 55, from minute 54.
+// With a retention of 24 hours, the compactor first runs after 24 hours, and then every hour. The revision starts
+// at 1, grows by one per minute, and is sampled every six minutes. "25h0m0s: 55" is a compaction at 25h up to
+// revision 55, which is the newest sample that is more than 24 hours old.
 func TestALongRetentionIsCompactedHourly(t *testing.T) {
 	scenario(t, Policy{Period: 24 * time.Hour}, perMinute, func(t *testing.T, c *cluster, _ *Compactor) {
 		require.Empty(t, c.after(24*time.Hour-1), "nothing may be compacted before the retention period has passed")

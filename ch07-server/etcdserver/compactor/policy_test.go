@@ -8,7 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Where etcd 3.4.23 treats the same flags differently, a comment says what it does.
+// ParsePolicy turns the auto-compaction mode and retention into a Policy, or refuses them with a one-line error.
+// Where etcd 3.4.23 treats the same flags differently, a comment says what etcd does.
 func TestPolicies(t *testing.T) {
 	for _, c := range []struct {
 		name, mode, retention string

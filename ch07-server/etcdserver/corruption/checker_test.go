@@ -44,9 +44,9 @@ func (o *others) Alarm(_ context.Context, r *pb.AlarmRequest) (*pb.AlarmResponse
 	return nil, nil
 }
 
-// The checker compares its own hash with that of the other members, and asks again every retryDelay while they
-// differ. In the first two rows, their hash reaches the checker's after one retry and after four, so no alarm
-// may be raised. In the other rows it never does.
+// A difference between hashes can be temporary, so the checker asks the other members again every retryDelay
+// before it raises an alarm. In the first two rows, the hash that they report becomes equal to the checker's own,
+// after one retry and after four. In the last two rows it never does.
 func TestOnlyADifferenceThatLastsRaisesAnAlarm(t *testing.T) {
 	const own, retryDelay = 1000, 10 * time.Second
 	for _, row := range []struct {
@@ -86,8 +86,8 @@ func TestOnlyADifferenceThatLastsRaisesAnAlarm(t *testing.T) {
 	}
 }
 
-// The fake store always reports the hash named "same". HashHere(0) must return that current hash, and not the one
-// (77) that was saved by a compaction at revision 0.
+// HashHere(0) must return the current hash, and not the one (77) that was saved by a compaction at revision 0. The
+// fake store always reports the variable "same" as its current hash.
 func TestRevisionZeroIsTheCurrentRevisionEvenAfterACompactionAtZero(t *testing.T) {
 	c := &Checker{KV: ownStore{}}
 	c.compactions.add(peerhttp.Hash{Sum: 77, Revision: 0, CompactRevision: -1})

@@ -9,9 +9,11 @@ import (
 	"insideetcd/ch01-intro/ids"
 )
 
-// Each letter is one member's hash, in upper case if the member has compacted at a different revision, and "-"
-// is a member that reported no hash. The first member does the comparison. The last column lists the members to
-// raise an alarm for, where ID 0 means the whole cluster, because no majority agrees.
+// If the members' hashes differ, an alarm is raised for each member that disagrees with the majority. Without a
+// majority, the alarm is for ID 0, which means the whole cluster.
+//
+// Each letter is one member's hash, and the first member does the comparison. A capital letter cannot be compared,
+// because that member has compacted at a different revision. A "-" is a member that reported no hash.
 func TestHashesShowWhichMembersDiffer(t *testing.T) {
 	for _, c := range []struct {
 		name, hashes     string

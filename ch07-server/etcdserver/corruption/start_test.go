@@ -63,14 +63,14 @@ func (s ownStore) Range(interval.Interval, mvcc.RangeOptions) (mvcc.RangeResult,
 	return mvcc.RangeResult{Count: s.keys}, nil
 }
 
-// Member m1 compares its hash with the successive hashes that m2 and m3 report. The hash "same" equals that of m1,
-// "other" and "third" differ from it, and "compacted" cannot be compared, so it leaves an earlier difference
-// standing. Each row says whether m1 may start, and whether it first waits in order to ask again.
-//
-// If both peers agree on another hash, m1 gives up immediately, unless its store has no keys. That is because etcd
-// 3.4 reports a temporary hash while it compacts a store in which every key is deleted.
+// Member m1 may start only if its hash agrees with the majority's. If both peers agree on another hash, m1 gives
+// up immediately. If the difference is less certain, m1 first waits and asks again. It also waits if its store has
+// no keys, because etcd 3.4 reports a temporary hash while it compacts such a store.
 func TestTheInitialCheck(t *testing.T) {
 	type hashes = []peerhttp.Hash
+
+	// Each row lists the successive hashes that m2 and m3 report. The hash "same" equals that of m1, and "other" and
+	// "third" differ from it. The hash "compacted" cannot be compared, so the peer's previous hash still counts.
 	for _, row := range []struct {
 		name          string
 		keys          int64

@@ -19,16 +19,16 @@ func deletes(request any) bool {
 	return ok && len(txn.Success) == 1 && txn.Success[0].GetRequestDeleteRange() != nil
 }
 
-// The holder calls Lock again, and that call fails. The network delays the request that cleans up after the
-// failure. An Unlock that is called during the delay must still release the lock.
+// Unlock must release the lock even while the cleanup after a failed Lock is still pending. Here the holder calls
+// Lock again, that call fails, and the network delays the cleanup request.
 func TestUnlockAfterAFailedLock(t *testing.T) {
 	s := newServer(t)
 	m := concurrency.NewMutex(s.session(), "lock")
 	require.NoError(t, m.Lock(soon(t)))
 
 	short, cancel := context.WithCancel(soon(t))
-	// The test installs two networks in turn. The first, slow, makes Lock fail by canceling its context. The
-	// second, slower, holds back every request until healed is closed.
+	// The test installs two networks in turn. The first makes Lock fail by canceling its context. The second
+	// holds back every request until the test releases them.
 	slow, healed := network(func(ctx context.Context, _ any, _ func(context.Context) error) error {
 		cancel()
 		<-ctx.Done()

@@ -69,12 +69,12 @@ func TestReadCommittedMayReadMoreKeysThanFitInATransaction(t *testing.T) {
 	require.NoError(t, err)
 }
 
-// TestIsolation checks how many attempts each isolation level needs if another client writes during the first
-// attempt. That client changes a key that the transaction has read (column read), a key that it only writes
-// (written), or a key that it is about to read for the first time (between). A second attempt is needed if a
-// key that the level checks has changed since the transaction read it. ReadCommitted checks no keys, and only
-// SerializableSnapshot checks the keys that are written. The two serializable levels read all keys at the
-// revision of the first read, so in the third case they see "old" and must retry.
+// A transaction is retried if another client changes a key that its isolation level checks. ReadCommitted checks no
+// keys. The other levels check the keys that were read, and SerializableSnapshot also checks those that are
+// written.
+//
+// The test tries three cases. The other client changes a key that the transaction has read, a key that it only
+// writes, or a key that it is about to read.
 func TestIsolation(t *testing.T) {
 	s := newServer(t)
 	c := s.client()
@@ -115,6 +115,9 @@ func TestIsolation(t *testing.T) {
 				put("b", "new")
 			}
 		}), "%s: others change what is written", name)
+
+		// The two serializable levels read every key at the revision of their first read. They therefore see the
+		// old value of b, and have to retry.
 		seen := ""
 		require.Equal(t, row.between, attempts(func(m concurrency.STM, attempt int) {
 			m.Get("a")

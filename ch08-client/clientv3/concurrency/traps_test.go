@@ -125,6 +125,8 @@ func TestOneSessionCanLockTwice(t *testing.T) {
 	requireWaiting(t, s.client(), "lock", 1)
 }
 
+// Session.Orphan stops renewing the lease without revoking it. A new session that adopts the lease holds the same
+// lock, with the same fencing token, and releases it when it is closed.
 func TestOrphanLeavesTheLockToTheNextProcess(t *testing.T) {
 	s := newServer(t)
 	ctx, session := soon(t), s.session()

@@ -96,9 +96,9 @@ func answers(t testing.TB) []encodings {
 	}
 }
 
-// Each response comes in two forms: own is the type that the server uses, and proto is the generated message.
-// For both, the codec must write the same bytes as the protobuf library, and it must be able to read them back.
-// Comparing bytes works because these messages declare their fields in the order of their numbers.
+// The codec must write the same bytes as the protobuf library, and be able to read them back. Each response is
+// tried both as the server's own type (a.own) and as the generated message (a.proto). Comparing bytes works because
+// these messages declare their fields in the order of their numbers.
 func TestCodecWritesTheProtobufEncoding(t *testing.T) {
 	for _, a := range answers(t) {
 		t.Run(a.name, func(t *testing.T) {

@@ -167,9 +167,11 @@ func TestAWatchContinuesAfterTheEndOfItsBody(t *testing.T) {
 	u.waitEnd(t)
 }
 
-// Each row has a request, the expected HTTP status, and a part of the expected body. The fake Put fails with
-// PermissionDenied (403), and its message lists the metadata that it received: the values of "authorization"
-// and "token", and the number of values of "grpcgateway-accept", which the gateway adds to every call.
+// The gateway passes a token on to the server, and refuses a request that is malformed, too large or nested too
+// deeply. Each row has a request, the expected HTTP status, and a part of the expected body.
+//
+// The fake Put always fails with 403, and its message shows the metadata that it received: the values of
+// "authorization" and "token", and the number of "grpcgateway-accept" values, which is always 1.
 func TestUnusualRequests(t *testing.T) {
 	_, address := serving(t, 4096)
 	deep := strings.Repeat(`{"success":[{"request_txn":`, maxDepth) + "{}" + strings.Repeat("}]}", maxDepth)
@@ -206,8 +208,8 @@ func TestUnusualRequests(t *testing.T) {
 	require.Contains(t, got.body, "nest more than 1000 deep")
 }
 
-// The next handler responds with 418. The gateway keeps only the paths below /v3/ and /v3beta/, and responds
-// with 404 if it does not know them.
+// The gateway handles only the paths below /v3/ and /v3beta/, and responds with 404 to those that it does not know.
+// It passes every other path to the handler that it wraps, which responds with 418 here.
 func TestOtherPathsReachTheNextHandler(t *testing.T) {
 	next := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusTeapot) })
 	h := NewHandler(nil, 1, next)

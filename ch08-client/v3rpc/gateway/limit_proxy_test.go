@@ -30,9 +30,9 @@ func (m *limited) serveProxies() *tls.Config {
 	return &tls.Config{InsecureSkipVerify: true, NextProtos: []string{"h2", "http/1.1"}}
 }
 
-// A proxy offers both HTTP/1.1 and HTTP/2, so net/http serves its connection. The proxy's watch must outlast
-// the HTTP timeouts. The member allows only one connection, but must not close this one to make room for
-// another client. The final loop shows that the connection still works.
+// A watch that comes through a proxy must outlast the HTTP timeouts, and its connection must not be closed to make
+// room for another client. A proxy is a special case because it offers both HTTP/1.1 and HTTP/2, and such a
+// connection is served by net/http instead of by gRPC. The final loop shows that the connection still works.
 func TestAProxysWatchKeepsItsConnection(t *testing.T) {
 	withLimits(t, 1, func(m *limited) {
 		conn, err := grpc.NewClient("passthrough:///tls:443",

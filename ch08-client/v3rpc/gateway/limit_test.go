@@ -239,8 +239,8 @@ func TestAnIdleConnectionStaysOpenWhileThereIsRoom(t *testing.T) {
 	})
 }
 
-// A gRPC watch and a JSON watch occupy the only two connections that the member allows. Authentication is off,
-// so neither may be closed to make room for a new client.
+// While authentication is off, any open watch protects its connection from being closed to make room for a new
+// client. Here a gRPC watch and a JSON watch occupy the only two connections that the member allows.
 func TestAWatcherKeepsItsConnection(t *testing.T) {
 	withLimits(t, 2, func(m *limited) {
 		m.dial(calls(1, "Watch/Watch", 0, watchOf([]byte("a"), 0)))       // one stream with a complete request
@@ -296,9 +296,9 @@ func (m *limited) requireNoRoom() {
 	require.Error(m.t, err, "the new client has to wait, as in etcd 3.4")
 }
 
-// A connection may compute only one password hash at a time. A second sign-in on the same connection waits, and
-// gives up when its context expires. The handler simulates the first hash by signing in from inside RunBcrypt,
-// which holds the semaphore of the connection.
+// A connection may compute only one password hash at a time. A sign-in waits while another hash is in progress, and
+// gives up when its context expires. The handler calls RunBcrypt to hold the connection's semaphore, and tries to
+// sign in while holding it.
 func TestASignInWaitsForThePasswordSemaphore(t *testing.T) {
 	withLimits(t, 2, func(m *limited) {
 		m.enableAuth()

@@ -61,8 +61,9 @@ func TestACallWithTheWrongOutcomeIsNotMeasured(t *testing.T) {
 	require.ErrorContains(t, err, "lease 1 no longer exists")
 }
 
-// A round trip takes 20 ms here. The map gives the number of round trips for each duration of a single call. The
-// number is rounded down, unless the duration is within 5 ms of the next multiple of 20 ms.
+// roundTrips estimates how many network round trips a call needed from how long it took. Disks and CPUs only add
+// time, so the estimate is rounded down, unless it is within a quarter of the next whole number. A round trip
+// takes 20 ms here.
 func TestTimeForDisksAndCPUsIsNotARoundTrip(t *testing.T) {
 	cond := condition{distance: 20 * ms}
 	for took, want := range map[time.Duration]int{0: 0, 14 * ms: 0, 19 * ms: 1, 20 * ms: 1, 34 * ms: 1, 40 * ms: 2} {
@@ -70,12 +71,9 @@ func TestTimeForDisksAndCPUsIsNotARoundTrip(t *testing.T) {
 	}
 }
 
-// Each cell shows the median latency in milliseconds and, in parentheses, the round trips of 50 ms per call. They
-// are rounded up only from three quarters, so 85 ms is 1 and 90 ms is 2. The row watch-1000 is a series of 1,000
-// calls, and "~" marks a series so slow that its time is extrapolated.
-//
-// The last column stays empty for the put, because our earlier build ("before") is not a release, and etcd 1 is
-// faster by less than half a round trip.
+// The last column must name each release of etcd that is faster than our server by more than half a round trip per
+// call. It stays empty for the put, because etcd 1 is only 5 ms faster, and our earlier build ("before") is not a
+// release.
 func TestTheTableNamesTheReleasesThatNeedFewerRoundTrips(t *testing.T) {
 	var out bytes.Buffer
 	c := runner{out: &out, servers: []server{
@@ -87,6 +85,10 @@ func TestTheTableNamesTheReleasesThatNeedFewerRoundTrips(t *testing.T) {
 		{"put": {85 * ms}, "get": {51 * ms}, "watch-1000": {200 * ms}},
 		{"put": {101 * ms}, "get": {101 * ms}, "watch-1000": {300 * ms}},
 	})
+
+	// Each cell has the median in milliseconds and, in parentheses, the round trips per call. They are rounded up
+	// only from three quarters, so 85 ms is 1 and 90 ms is 2. The row watch-1000 is a series of 1,000 calls, and
+	// "~" marks an extrapolated time.
 	require.Equal(t, []string{
 		"| call | ours | before | etcd 1 | etcd 2 | ours needs more than |",
 		"|---|--:|--:|--:|--:|---|",

@@ -188,10 +188,11 @@ func newLoad(t *testing.T, k *fakeKV, name string, o *options) *load {
 	return &load{scenario: s, options: &adapted, conns: conns, members: 1}
 }
 
-// A scenario divides the 300 measured and the 40 warm-up operations by its weight. That leaves 1 and 1 for list
-// (weight 200), 3 and 1 for list-keys (100), 5 and 1 for watch (60), and 200 and 27 for watch-own (1.5). The fake
-// server counts both kinds of operations. The variable want counts only the measured ones, once for each watcher
-// that they reach.
+// Each scenario must send the expected number and kind of requests to the server. Its result must count only the
+// measured operations, not the warm-up, and must count a watched put once for each watcher.
+//
+// There are normally 300 measured and 40 warm-up operations. Expensive scenarios run fewer: 1 and 1 for "list", 3
+// and 1 for "list-keys", 5 and 1 for "watch", and 200 and 27 for "watch-own".
 func TestScenariosSendExactlyTheExpectedRequests(t *testing.T) {
 	o := small()
 	all := o.total + o.warmup

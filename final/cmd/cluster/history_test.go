@@ -21,12 +21,13 @@ func cutOff(all []memberStatus, number int, term uint64, follows int) []memberSt
 	return all
 }
 
-// Each row has the statuses of the members, the expected summary, a part of the expected explanation, and the
-// number of the walk through the code that the page links to.
+// For each state of the cluster, the function describe must say who leads and who is unavailable, explain what
+// that means, and name the walk (a tour of the code) that covers the situation.
 //
 // The function members takes a term and then the leader that each member follows, or 0 if the member does not
-// respond, or -1 if it was killed. cutOff(all, 3, 7, 0) disconnects m3, and leaves it in term 7 without a leader.
+// respond, or -1 if it was killed.
 func TestDescribeExplainsTheClusterState(t *testing.T) {
+	// m3 is disconnected, and is in term 7 without a leader.
 	behind := cutOff(members(3, 1, 1, 1), 3, 7, 0)
 	behind[0].Commit, behind[2].Commit = 22, 19
 	for _, row := range []struct {
@@ -104,8 +105,9 @@ func TestTheLastMinuteIsKept(t *testing.T) {
 	require.EqualValues(t, 30_000, momentAt(all, -1).At)
 }
 
-// An open page keeps reading the history. After each read, isWanted stays true until pageTimeout has passed, which
-// is longer than watchPoll, the time between two polls of the members.
+// isWanted reports whether a web page is open, in which case the members are asked for their logs and keys. A page
+// that has just read the history must still count as open at the next poll of the members (watchPoll), but no
+// longer once pageTimeout has passed.
 func TestMembersAreInspectedOnlyWhileAPageIsOpen(t *testing.T) {
 	var past history
 	now := time.Now()

@@ -149,8 +149,8 @@ func TestMembersFailAndReturn(t *testing.T) {
 	c.quit()
 }
 
-// Each invalid line in the map must print the message next to it. The rest of the test types valid requests, and
-// checks that unwatch makes room once the limit of watches is reached.
+// A valid request that is typed in the terminal prints its result, and an invalid line prints what is wrong with
+// it. Only a few watches may run at a time, and the command "unwatch" makes room for more.
 func TestRequestsCanBeTyped(t *testing.T) {
 	t.Parallel()
 	c := start(t, t.TempDir(), "-n", "1")

@@ -34,9 +34,11 @@ func members(term uint64, follows ...int) (answers []memberStatus) {
 	return answers
 }
 
-// Each step is a poll of the members, with the time since the previous poll. The function members takes a term and
-// then the leader that each member follows, or 0 if the member does not respond, -1 if it was killed, or -2 if it
-// exited by itself.
+// A change in the cluster, such as a new leader, must be printed once, however many polls show it.
+//
+// Each step is one poll, with the time since the previous one. The function members takes a term and then the
+// leader that each member follows, or 0 if the member does not respond, -1 if it was killed, or -2 if it exited by
+// itself.
 func TestEachChangeIsReportedOnce(t *testing.T) {
 	for language, want := range map[lang.Language]string{
 		lang.English: `m1 is the leader (term 2).

@@ -58,6 +58,7 @@ func awaitView(t *testing.T, page string, is func(view) bool) view {
 	return *seen
 }
 
+// With -host box.test, the web server must accept requests for that host name, and still refuse a foreign one.
 func TestTheHostFlagReachesThePages(t *testing.T) {
 	o, err := parse(flag.NewFlagSet("", flag.ContinueOnError), []string{"-host", "box.test"}, 0, io.Discard)
 	require.NoError(t, err)

@@ -84,8 +84,7 @@ func TestTheLastOfARepeatedKeyWins(t *testing.T) {
 	require.Equal(t, []string{"name in line 1 of the configuration file is overridden by a later line"}, o.warnings)
 }
 
-// The map gives a part of the one-line error for each file. The heartbeat interval is invalid because the election
-// timeout, 1000 ms by default, must be at least five times as long.
+// An invalid configuration file must cause a one-line error that names the problem. An empty file is valid.
 func TestInvalidConfigFilesAreRejected(t *testing.T) {
 	for text, want := range map[string]string{
 		"a: [":                           "did not find expected node content",
@@ -94,7 +93,7 @@ func TestInvalidConfigFilesAreRejected(t *testing.T) {
 		"name: {a: b}":                   "name in line 1: want a value, not a section",
 		"peer-transport-security: no":    "peer-transport-security in line 1 must contain keys",
 		"discovery: http://a\nproxy: on": "not supported: --discovery (name the members in --initial-cluster), --proxy",
-		"heartbeat-interval: 5000":       "--election-timeout[1000ms]",
+		"heartbeat-interval: 5000":       "--election-timeout[1000ms]", // The timeout must be at least 5 heartbeats.
 	} {
 		_, err := parse([]string{"--config-file", file(t, text)}, nil)
 		require.ErrorContains(t, err, want, text)

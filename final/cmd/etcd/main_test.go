@@ -128,6 +128,8 @@ func TestTheServiceManagerIsNotified(t *testing.T) {
 		10*time.Second, 10*time.Millisecond, "a missing socket is only a warning")
 }
 
+// After SIGINT or SIGTERM, the server must shut down promptly and cleanly. Its exit status must then name that
+// signal.
 func TestSignalsStopCleanlyWithTheirStatus(t *testing.T) {
 	for _, sig := range []syscall.Signal{syscall.SIGINT, syscall.SIGTERM} {
 		s := startServer(t)
@@ -242,6 +244,7 @@ func TestConfigurationErrorsAreOneLine(t *testing.T) {
 	}
 }
 
+// A second server on the same data directory must exit with a one-line error, and leave the first one running.
 func TestADataDirectoryInUse(t *testing.T) {
 	s := startServer(t)
 	cmd := command(t, "--data-dir", filepath.Join(s.WorkDir, "default.etcd"),
@@ -258,6 +261,8 @@ func TestADataDirectoryInUse(t *testing.T) {
 	require.Equal(t, 200, resp.StatusCode, "the first server is not disturbed")
 }
 
+// --version prints its lines in the format of etcd, and --help omits unsupported flags. Both write only to
+// standard output, and exit with status 0.
 func TestVersionAndHelp(t *testing.T) {
 	stdout, stderr, status := finish(t, command(t, "--version"))
 	require.Zero(t, status)

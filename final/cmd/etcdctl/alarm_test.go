@@ -16,8 +16,8 @@ import (
 	"insideetcd/ch08-client/v3rpc/rpctypes"
 )
 
-// TestAlarmOutputMatchesDebian fills a small database to raise an alarm. The member also has several
-// client URLs, so that some table cells span more than one line.
+// Our etcdctl must print the same output as Debian's etcdctl while a NOSPACE alarm is active, and must be able to
+// disarm the alarm. The member has two client URLs, so that some table cells span more than one line.
 func TestAlarmOutputMatchesDebian(t *testing.T) {
 	needDebian(t)
 	ours := buildOurs(t)

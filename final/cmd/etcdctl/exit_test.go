@@ -55,6 +55,8 @@ func TestHintsArePrintedAfterTheResult(t *testing.T) {
 	require.Empty(t, hints(nil))
 }
 
+// If the request timed out after it was sent (StepCall), the hint must say that the member is probably still
+// defragmenting. If the client could not even connect (StepConnect), the usual hint applies.
 func TestASlowDefragmentationIsNotBlamedOnTheCluster(t *testing.T) {
 	hintsAfter := func(step clientv3.Step) string {
 		err := &clientv3.UnansweredError{

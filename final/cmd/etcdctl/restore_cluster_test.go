@@ -14,12 +14,12 @@ import (
 	"insideetcd/ch07-server/etcdserver/servertest"
 )
 
-// In starts, each letter starts one member: r is restored from a snapshot, R is restored with a different
-// revision, and e is empty. A space lets ten seconds pass. In want, each character is the final state of
-// one member, which is serving (+), waiting (.) or stopped (!).
-//
 // A member stops when it finds that a peer began with different data. The exception is an empty peer whose cluster
-// has never run: in "r ee", the empty members stop, and the restored one keeps waiting.
+// has never run: in the case "r ee", the empty members stop, and the restored one keeps waiting.
+//
+// In the field "starts", each letter starts one member: r is restored from a snapshot, R is restored with a
+// different revision, and e is empty. A space lets ten seconds pass. In the field "want", each character is the
+// final state of one member, which is serving (+), waiting (.) or stopped (!).
 func TestMembersThatStartWithDifferentDataDoNotFormACluster(t *testing.T) {
 	for _, c := range []struct{ starts, want string }{
 		{"rr r", "+++"},

@@ -50,8 +50,8 @@ func savedBy37(t *testing.T) string {
 	return path
 }
 
-// The snapshot was saved by etcd 3.7 with authentication enabled. It contains a=2, and a second key that has a
-// lease of 3,600 seconds.
+// A snapshot that etcd 3.7 saved must be restored with its keys, its lease and its root user. It contains a=2, and
+// a second key that has a lease of 3,600 seconds.
 func TestASnapshotOfALaterVersionIsRestored(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "data")
 	prints(t, exitSuccess, "snapshot", "restore", savedBy37(t), "--data-dir", dir)

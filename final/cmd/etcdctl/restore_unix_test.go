@@ -13,8 +13,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The snapshot file is a FIFO, so the restore blocks at its first step, which is opening that file. The
-// data directory then looks as it would if the process had been killed at that moment.
+// A member must refuse to start in the directory of a restore that was killed before it finished. To get such a
+// directory, the test uses a FIFO as the snapshot file, which blocks the restore when it opens that file.
 func TestAMemberRefusesAnUnfinishedRestore(t *testing.T) {
 	dir, fifo := filepath.Join(t.TempDir(), "data"), filepath.Join(t.TempDir(), "s.db")
 	require.NoError(t, unix.Mkfifo(fifo, 0o600))

@@ -50,8 +50,8 @@ func savedSnapshot(t *testing.T, binary string) string {
 	return path
 }
 
-// `snapshot status` must print the same output in both programs. The directories that they restore must
-// have identical log and snapshot files, and the same buckets.
+// "snapshot status" and "snapshot restore" must print the same output in our etcdctl as in Debian's. The restored
+// directories must have identical log and snapshot files, and the same buckets.
 func TestSnapshotCommandsMatchDebian(t *testing.T) {
 	needDebian(t)
 	ours := buildOurs(t)
@@ -163,7 +163,7 @@ func buckets(t *testing.T, path string) map[string]string {
 	return out
 }
 
-// TestRestoredDirectoryServes starts Debian's etcd on a restored directory.
+// Debian's etcd must start in a directory that our etcdctl has restored, serve the saved keys, and accept a put.
 func TestRestoredDirectoryServes(t *testing.T) {
 	needDebian(t)
 	ours := buildOurs(t)

@@ -16,8 +16,7 @@ import (
 	"insideetcd/final/cmd/etcdctl/console"
 )
 
-// TestOutputWithoutAServerMatchesDebian runs both programs without a server. After the timeout, they must
-// print the same text and exit with the same status.
+// When no server is listening, our etcdctl must print the same text and exit with the same status as Debian's.
 func TestOutputWithoutAServerMatchesDebian(t *testing.T) {
 	needDebian(t)
 	ours := buildOurs(t)

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/assert"
 )
 
-// findings lists the accessibility problems of a page, and overflow is by how many pixels the page is too wide.
+// No kind of page may have accessibility problems (b.findings), or be wider than a phone's window (b.overflow).
 func TestEveryKindOfPageIsAccessibleAndFitsAPhone(t *testing.T) {
 	b := newTab(t, pages)
 	for _, page := range []struct{ kind, address string }{

@@ -87,8 +87,8 @@ func TestACaptionWaitsForItsEvent(t *testing.T) {
 	b.waitSentence("The client gets its answer")
 }
 
-// Before it wins, the test makes a move by tapping a node, undoes that move, and asks for a hint. Afterward, it
-// checks the link for sharing the solution, and the button for the next level.
+// The game must be fully playable on a phone. The player can move by tapping a node, undo the move, ask for a
+// hint, win, get a link to the solution, and continue to the next level.
 func TestWinningOnAPhone(t *testing.T) {
 	testenv.Long(t)
 	level := game.Levels[0]

@@ -75,7 +75,8 @@ func visibleParts(b *tab, cue walk.Cue) int {
 		.flatMap(part => $$("#pane ." + part.slice(1))).filter(e => e.getClientRects().length).length`, cue.Parts))
 }
 
-// The first tab receives empty scripts, so it shows the page as it is before the picture has been drawn.
+// The text must have the same position and width before and after the picture is drawn. The first tab receives
+// empty scripts, so it never draws the picture.
 func TestTheTextStaysInPlaceWhenThePictureArrives(t *testing.T) {
 	withoutScripts := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasSuffix(r.URL.Path, ".js") {

@@ -119,6 +119,8 @@ func (b *liveTab) discardErrors(path string) {
 	}
 }
 
+// The live page shows a running cluster, and lets the reader send requests and cause faults. Each scenario checks
+// one behavior of that page in a new tab. All scenarios share one real cluster.
 func TestTheLiveCluster(t *testing.T) {
 	cluster, terminal := startCluster(t)
 	for _, scenario := range []struct {

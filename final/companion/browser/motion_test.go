@@ -100,8 +100,8 @@ func TestEveryDrawingMoves(t *testing.T) {
 	}
 }
 
-// A new tab asks for reduced motion, so nothing may move at first. The script watchMotion collects everything that
-// moves in the global object underWay.
+// Nothing may move while the browser asks for reduced motion, as a tab from newTab does until allowMotion is
+// called. The script watchMotion collects everything that moves in the global object underWay.
 func TestReducedMotionShowsOnlyEndStates(t *testing.T) {
 	b := newTab(t, pages)
 	b.open(replication)

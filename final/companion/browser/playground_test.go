@@ -66,6 +66,8 @@ func TestAMovingMessageCanBeDelayedAndDropped(t *testing.T) {
 	b.waitFor(`location.search.includes("drop") && !$("[aria-label$=delayed]") && $("#play").ariaLabel === "Pause"`)
 }
 
+// The reader can partition the cluster by dragging a line across the picture, or by pressing Enter on a button.
+// The partition is drawn as a wall.
 func TestPartitioningByDraggingAndByKeyboard(t *testing.T) {
 	b := newTab(t, pages)
 	b.open("/en/playground?step=40")

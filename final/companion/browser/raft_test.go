@@ -304,6 +304,9 @@ func TestReadingMovesPictureAndCode(t *testing.T) {
 	assert.Equal(t, before, eval[string](b, seen), "the URL must restore the picture")
 }
 
+// A cue is a sentence of a walk that moves the picture to a certain moment. After a click on any cue, the picture
+// must have that sentence as its caption, and no overlapping labels. If the cue marks a part of the picture or of
+// the code, that part must be highlighted.
 func TestEveryCueHasItsPicture(t *testing.T) {
 	// These marks select a view of the picture, and highlight nothing in it.
 	plainViews := []string{"single", "pair", "order", "disagree", "shared"}

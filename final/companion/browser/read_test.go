@@ -96,6 +96,8 @@ func TestSwitchingLanguagesKeepsThePosition(t *testing.T) {
 	assert.Equal(t, "/zh-CN/ch07-server/book/zh-CN/7.3.2.md#stop3", b.address())
 }
 
+// The header of the code pane links to the source file, where the selected line links back to the stop of the
+// walk.
 func TestTheCodeLeadsToItsFileAndBack(t *testing.T) {
 	b := newTab(t, pages)
 	b.open(aWalk + "#stop2")

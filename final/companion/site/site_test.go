@@ -134,6 +134,8 @@ func TestAPageDescribesItselfToOtherSites(t *testing.T) {
 	assert.Contains(t, page, `href="../static/look.css"`, "the site still works at any other address")
 }
 
+// The static site is only a set of files, so relink must rewrite each link as a relative path to a saved file.
+// Links within the same page and links to other sites stay unchanged.
 func TestLinksLeadFromFileToFile(t *testing.T) {
 	page := &url.URL{Path: "/en/ch02-raft/README.md"}
 	for link, want := range map[string]string{

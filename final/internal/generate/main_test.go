@@ -119,8 +119,8 @@ func TestAGuideListsTheQuestions(t *testing.T) {
 	require.Equal(t, "| cluster | 叢集 | 集群 | members |", simplifiedColumn("| cluster | 叢集 | ? | members |"))
 }
 
-// A walk's page refers to the code by name. Each case edits one file so that such a reference breaks, and the error
-// must give the line of the page that needs to be updated.
+// A stop is a section of a page that shows a piece of code, and refers to that code by name. Each case edits one
+// file so that such a reference breaks. The error must give the line of the page that needs to be updated.
 func TestAnOutdatedStopIsReported(t *testing.T) {
 	for _, c := range []struct{ file, old, new, want string }{
 		{"ch02/log/log.go", "Append()", "Grow()", "en/2.2.md:19: log/log.go declares no Log.Append"},
@@ -162,8 +162,8 @@ func TestDerivedTextIsCurrent(t *testing.T) {
 	}
 }
 
-// The page 2.2.md shows the method Log.Append, and the lines of code that contain "term". The two edits break both
-// references.
+// If a page has two broken references to the code, the generator must report both, and produce no files. The page
+// 2.2.md refers to the method Log.Append and to the lines that contain "term", and each edit breaks one of these.
 func TestAllMistakesAreReportedAndNoPageIsWritten(t *testing.T) {
 	top := repository()
 	edit(top, "ch02/log/log.go", "Append()", "Grow()")

@@ -7,9 +7,11 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A scene is a small demo program, and its recording is its saved output. The cue that the test adds to a page
-// asks for a recording of the scene "log". That scene prints a constant from a package that it imports, and
-// creates the file "ran" to show that it has run.
+// A scene is a small demo program, and its recording is its saved output. The scene must run again only if its code
+// has changed, or if its recording is missing or was edited.
+//
+// The test edits a page so that it needs a recording of the scene "log". That scene prints a constant from a
+// package that it imports, and creates the file "ran" to show that it has run.
 func TestASceneIsRecordedOnlyWhenItIsOutOfDate(t *testing.T) {
 	const recorded = "ch02/book/recordings/log.json"
 	top := repository()

@@ -93,8 +93,8 @@ func shows(want, line string) bool {
 	return regexp.MustCompile("^" + pattern + "$").MatchString(strings.TrimRight(line, " "))
 }
 
-// Each sample is an excerpt of the output, as a page might show it, with "…" for omitted text. The column broken
-// says whether the function missing must reject that sample.
+// A page may show an excerpt of a program's output, with "…" for omitted text. The check must reject an excerpt
+// that does not match the real output. The last column is true for those excerpts.
 func TestTheSampleOutputCheckCanFail(t *testing.T) {
 	const output = "one\n\ntwo  \nthree: 3\nfour\ntwo\nfive"
 	for _, c := range []struct {

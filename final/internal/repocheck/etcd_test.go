@@ -100,7 +100,7 @@ var notCompared = regexp.MustCompile(`\.pb\.|go\.mod$|\.sum$|LICENSE-`)
 // statement matches Go code that does something. Code without a match only lists names, signatures, fields or errors.
 var statement = regexp.MustCompile(`\b(if|for|switch|select|return|go|defer)\b`)
 
-// TestNothingIsCopiedFromEtcd compares the comments, documents and Go code of all tracked files with etcd's.
+// No tracked file may contain a passage of comments, documents or Go code that is copied from etcd's source.
 func TestNothingIsCopiedFromEtcd(t *testing.T) {
 	known := passages{}
 	for _, module := range etcdSource(t) {

@@ -66,6 +66,8 @@ func hasHeading(top fs.FS, document, anchor string) bool {
 	return false
 }
 
+// The function deadLinks must report each link to a missing file or heading, with its line number. It ignores links
+// to other sites, and code that only looks like a link.
 func TestTheLinkCheckCanFail(t *testing.T) {
 	top := fstest.MapFS{"a/one.md": {Data: []byte("## From etcd 3.4\ntext\n")}, "two.md": {}}
 	require.Empty(t, deadLinks(top, "a/one.md", "[a](../two.md) [b](#from-etcd-34) [c](https://etcd.io) `f[T](x)`"))

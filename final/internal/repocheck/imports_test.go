@@ -124,8 +124,8 @@ func partsOfTheServer(packages []string) (parts []string) {
 	return parts
 }
 
-// TestClientsLinkNoServer relies on partsOfTheServer, which must select the packages of chapters 2 to 7 and v3rpc
-// itself. It must not select the packages below v3rpc, such as stub, because clients use them too.
+// The packages of chapters 2 to 7, and v3rpc itself, count as parts of the server. The packages below v3rpc, such
+// as stub, do not, because clients use them too.
 func TestPartsOfTheServer(t *testing.T) {
 	packages := []string{
 		"fmt", "insideetcd/ch01-intro/ids", "insideetcd/ch07-server/apply", "insideetcd/ch08-client/v3rpc",

@@ -47,9 +47,9 @@ func misplaced(packages []goPackage) (lines []string) {
 	return lines
 }
 
-// Apart from the tools dumplogs and raftexample, a chapter has only one program, and each demonstration is a
-// subcommand (a scene) of it. A package that implements etcd, such as wal, may import teaching code, such as sim,
-// only in its tests.
+// The layout check must report two mistakes. One is a second program in a chapter, apart from the tools dumplogs
+// and raftexample. A demonstration should instead be a subcommand (a scene) of the first program. The other is a
+// package that implements etcd, such as wal, and imports teaching code outside its tests.
 func TestTheLayoutCheckCanFail(t *testing.T) {
 	require.Equal(t, []string{
 		"insideetcd/ch05-x/cmd/show is a second program of its chapter: make it a scene",

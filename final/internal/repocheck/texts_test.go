@@ -52,9 +52,9 @@ func TestTextsAreConsistentInBothLanguages(t *testing.T) {
 	require.NotZero(t, texts)
 }
 
-// Each key of the map is a part of the problem that textProblem must report for the text. The first text is
-// correct, and the last has a numbered headline of 101 columns, which is one too many. The second half of the test
-// checks that textsOf finds a lang.Text on its own, in a map and in a slice, but ignores other.Text.
+// The function textProblem must report each kind of mistake in a bilingual text. The map's key is a part of the
+// expected report, or empty for a correct text. The last text is a numbered headline of 101 columns, which is one
+// too many.
 func TestTheTranslationCheckCanFail(t *testing.T) {
 	for wrong, text := range map[string]lang.Text{
 		"":                           {EN: "S%d leads", ZH: "S%d當選。"},
@@ -68,6 +68,8 @@ func TestTheTranslationCheckCanFail(t *testing.T) {
 		require.Equal(t, wrong == "", textProblem(textAt{Text: text}) == "")
 	}
 	require.Empty(t, textProblem(textAt{Text: lang.Text{EN: "%s has %d", ZH: "%[2]d屬於%[1]s"}}))
+
+	// The function textsOf must find a lang.Text on its own, in a map and in a slice, but ignore other.Text.
 	source := `package p
 		var a = lang.Text{EN: "one", ZH: "一" + "二"}
 		var b = map[string]lang.Text{"x": {"two", "二"}}

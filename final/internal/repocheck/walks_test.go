@@ -184,9 +184,9 @@ func isShown(top fs.FS, id string) bool {
 	})
 }
 
-// A walk is a guided reading of the code, and the programs and names that it mentions must exist. Each case
-// replaces old with new in a correct walk, and want is a part of the one problem that must be reported. The first
-// three cases leave the walk correct, so their want is empty.
+// A walk is a guided reading of the code. The check must report a program or a name that a walk mentions but that
+// does not exist. Each case makes one replacement in a correct walk, and gives a part of the expected report. The
+// first three cases leave the walk correct, so they expect no report.
 //
 // `Gone` occurs only in another walk, which does not count. The planted (deliberate) bug "silent" exists, but has
 // no command that shows it.

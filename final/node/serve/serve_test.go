@@ -15,9 +15,9 @@ import (
 
 // Clusters of real nodes are tested in labs/own.
 
-// Each step sends a request and gets the response 10 seconds later. The lease's TTL of 25 seconds counts from when
-// the request was sent, so a successful grant or renewal leaves 15 seconds. A failed grant and a put do not renew
-// the lease, so it runs down to 5 seconds and then to 0.
+// A lease's TTL counts from when its last successful grant or renewal was sent. Here the TTL is 25 seconds and each
+// response takes 10, so such a request leaves 15 seconds. A failed grant and a put do not renew the lease, so it
+// runs down to 5 seconds and then to 0. A revoked lease has no time left.
 func TestRemainingLeaseTimeFollowsTheNodesResponses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newServer(Config{SharedDir: t.TempDir()})

@@ -11,9 +11,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The watchdog has a limit of 10 seconds, and want is the elapsed time after which it must expire. Sleeping and
-// computing count in full, but time spent waiting for a CPU does not. A process that is awake without using any CPU
-// time is still charged a hundredth of the elapsed time.
+// Sleeping and computing count toward the watchdog's limit, but time spent waiting for a CPU does not. A process
+// that is awake without using any CPU time is still charged a hundredth of the elapsed time. The limit is 10
+// seconds, and each case gives the elapsed time after which the watchdog must expire.
 func TestWaitingForACPUDoesNotCount(t *testing.T) {
 	for name, c := range map[string]struct {
 		each sample // what the process does in each interval
@@ -51,8 +51,8 @@ func TestAStoppedWatchdogDoesNotExpire(t *testing.T) {
 	})
 }
 
-// The test measures its own parent process. That sample must include the test's CPU time, and must count as awake
-// because the test is running.
+// A sample of a process must cover its child processes too. The test is a running child of its parent process, so a
+// sample of the parent must include the test's CPU time, and must count as awake.
 func TestASampleIncludesTheChildren(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("only Linux has /proc")

@@ -58,8 +58,8 @@ func contains(t *testing.T, files, text string) bool {
 	return false
 }
 
-// Sample chooses up to ten of the bugs here, using a text such as a commit hash as its seed. Other texts choose other
-// bugs, so that over many commits every bug is chosen.
+// The function Sample chooses some of the bugs, using a text such as a commit hash as its seed. The same text must
+// give the same sample. Different texts must give different samples, so that over many commits every bug is chosen.
 func TestTheSameTextChoosesTheSameSample(t *testing.T) {
 	var all []Bug
 	for i := range 100 {
@@ -79,6 +79,8 @@ func TestTheSameTextChoosesTheSameSample(t *testing.T) {
 	require.Len(t, seen, 100, "every bug should be selected by some commit")
 }
 
+// Select returns the bugs whose IDs match any of the patterns. A pattern that matches no bug is an error that quotes
+// the pattern.
 func TestSelect(t *testing.T) {
 	all := []Bug{{ID: "ch05-a"}, {ID: "ch05-b"}, {ID: "ch06-a"}}
 	selected, err := Select(all, []string{"ch05-*", "ch06-a"})
@@ -115,8 +117,9 @@ func TestRed(t *testing.T)       { t.Error("R1") }
 	return root
 }
 
-// A bug counts as caught only if its test passes without the bug, fails with it, and names the bug's rule. The
-// rule may appear in the test's name, in its failure message, or in a panic. The tests are defined in small.
+// A bug counts as caught only if its test passes without the bug, fails with it, and names the bug's rule. The rule
+// may appear in the test's name, in its failure message, or in a panic. The tests named here are in the module that
+// small(t) creates.
 func TestWhatCountsAsCaught(t *testing.T) {
 	testenv.Long(t)
 	checker := NewChecker(small(t))

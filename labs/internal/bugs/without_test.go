@@ -25,9 +25,11 @@ func main() {
 }
 `
 
-// The function Without runs a program twice, with and without a bug. It must report how the run with the bug ended,
-// and show the difference in the first paragraph that differs. Here the correct program prints "1. Votes in en",
-// and then the paragraph "2. Ballots" with the lines a, b, c, "vote 1" and "vote 2".
+// Without() runs a program twice, with and without a bug. It must report how the run with the bug ended, and show
+// the difference in the first paragraph that differs.
+//
+// The program without a bug prints "1. Votes in en", and then the paragraph "2. Ballots" with the lines a, b, c,
+// "vote 1" and "vote 2".
 func TestWithoutShowsTheEffectOfABug(t *testing.T) {
 	testenv.Long(t)
 	root := small(t)
@@ -55,8 +57,8 @@ func TestWithoutShowsTheEffectOfABug(t *testing.T) {
 	}
 }
 
-// The map's keys are outputs to compare with before, and its values are the expected diffs. A diff covers only
-// the first paragraph that differs, and leaves out the stack trace of a panic.
+// A diff of two outputs covers only the first paragraph that differs, and leaves out the stack trace of a panic. The
+// map pairs each changed output with its expected diff from the original.
 func TestTheFirstChangeIsShown(t *testing.T) {
 	before := "# A leader\n# is elected.\ncampaign 1\n----\nS1 asks\nS1 leads\n\nthe end\n"
 	for after, want := range map[string][]string{

@@ -21,9 +21,10 @@ import (
 )
 
 // A submission belongs to the student after whom it is named, or else to the student in its .lab.json. Students
-// without a submission and files that cannot be graded get a row with a note. Only hidden files are skipped. The
-// columns solution and other give the percentage of code shared with the reference solution and with the closest
-// student, who is named in the column "with".
+// without a submission and files that cannot be graded get a row with a note. Only hidden files are skipped.
+//
+// The columns "solution" and "other" give the percentage of code shared with the reference solution and with the
+// closest student, who is named in the column "with".
 func TestEveryStudentAndEveryFileHasARow(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, os.CopyFS(dir, fstest.MapFS{
@@ -104,8 +105,8 @@ func TestAnUnfinishedSubmissionHoldsOnlyItsRowAndIsGradedAgain(t *testing.T) {
 	}
 }
 
-// The checks are put and ranges. Ann's grading has not finished, so her cells for them are empty. The zeros under
-// solution and other are percentages of shared code.
+// The table has one column for the points of each check, here "put" and "ranges". Ann's grading has not finished, so
+// her cells in those columns are empty. The zeros under "solution" and "other" are percentages of shared code.
 func TestEachCheckOfAStageHasAColumn(t *testing.T) {
 	table := Table{
 		{Student: "ann", unfinished: true},

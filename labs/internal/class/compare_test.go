@@ -18,9 +18,9 @@ import (
 
 var declaration = regexp.MustCompile(`(?m)^func (?:\((.*?)\) )?(\w+)\(`)
 
-// TestACopyIsFlaggedButAnIndependentSolutionIsNot compares two submissions for each lab. One hides the functions of
-// the reference solution in variables, and the other is the lab's alternative solution. Each must be flagged as a
-// copy of a published solution, but not as a copy of the other submission.
+// Two students hand in each lab. One copies the reference solution and hides its functions in variables, and the
+// other copies the lab's alternative solution. Both must be flagged for copying a published solution. However, the
+// two solutions are independent, so the second student must not be flagged for copying from the first.
 func TestACopyIsFlaggedButAnIndependentSolutionIsNot(t *testing.T) {
 	labs, err := lab.Load("../../..")
 	require.NoError(t, err)

@@ -52,7 +52,8 @@ const editedTest = "labs/2a-election/vote_test.go"
 
 var classKey = course.Key("the same key in every run")
 
-// TestAClass grades generated submissions for lab 2A, and expects each to get the points that kinds lists for it.
+// TestAClass grades generated submissions for lab 2A. The table named kinds says how each one is made, and how many
+// points it must get.
 // To try a class of 40 students, run:
 //
 //	INSIDEETCD_ALL=1 go test ./labs/internal/cli -run TestAClass -v -timeout 30m -class 40

@@ -189,6 +189,8 @@ func TestAWorkspaceContainsNoSolutions(t *testing.T) {
 	require.Contains(t, l.runs("without"), "\n  ch02-vote-without-up-to-date-check\n")
 }
 
+// Commands use the language with which the workspace was started, unless -lang overrides it. The test also checks
+// that a task can be named as "2" or as "2a.3".
 func TestAWorkspaceRemembersItsLanguage(t *testing.T) {
 	l, dir := newLearner(t), t.TempDir()
 	l.runs("start 2a -lang zh-TW " + dir)
@@ -345,7 +347,7 @@ func TestTheGuidesListEveryLab(t *testing.T) {
 	}
 }
 
-// The function choose picks one of n labs from the hash of a commit. Here, 50 commits must cover all of 6 labs.
+// Each commit selects one lab by its hash. Over 50 commits, each of 6 labs must be selected at least once.
 func TestEveryLabIsChosenBySomeCommit(t *testing.T) {
 	chosen := map[int]bool{}
 	for commit := range 50 {

@@ -10,7 +10,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestACourse follows TEACHERS.md. Ann and Bob hand in the reference solution, and Cy hands in nothing.
+// TestACourse grades a class as TEACHERS.md describes. Ann and Bob hand in the reference solution and are flagged
+// for copying, and Cy hands in nothing. A later run must grade a changed submission again, and reuse saved results.
+// If the sandbox is requested but unavailable, nothing may be graded.
 func TestACourse(t *testing.T) {
 	testenv.Long(t)
 	teacher, desk, inbox := newLearner(t), t.TempDir(), t.TempDir()

@@ -42,8 +42,8 @@ func TestLabsStopsWhenItsParentExits(t *testing.T) {
 	})
 }
 
-// The program terminatesParent sends SIGTERM to this process, and prints "cleaned up" only if it is interrupted in
-// return.
+// If the labs command gets SIGTERM, it must interrupt the program that it has started. Here that program sends the
+// SIGTERM itself, and prints "cleaned up" once it has been interrupted.
 func TestASignalStopsTheProgramThatLabsHasStarted(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "main.go"), []byte(terminatesParent), 0o644))

@@ -14,8 +14,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A scene is the program that `labs run` runs on a student's code. Every lab except 9A has one. In both languages,
-// ANSWERS must have two lists for each lab, numbered like the questions under the same headings in its README.
+// Every lab except 9A must have a scene, which is the program that `labs run` runs on a student's code. In both
+// languages, the file ANSWERS must also have two lists of answers for each lab. Each list must be numbered like the
+// questions under the same heading in the lab's README.
 func TestEveryLabHasASceneAndAnswers(t *testing.T) {
 	clone := newLearner(t).clone
 	labs, err := lab.Load(clone)

@@ -43,6 +43,7 @@ func TestTheKeyDrawsEveryMutant(t *testing.T) {
 	require.Equal(t, []string{"ab", "ac", "ba", "bc", "ca", "cb"}, slices.Sorted(maps.Keys(mutants)))
 }
 
+// CreateKey refuses to overwrite an existing key file. ReadKey refuses a key that is too short.
 func TestAKeyIsNeverReplaced(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "key")
 	require.NoError(t, CreateKey(file))
@@ -57,8 +58,9 @@ func TestAKeyIsNeverReplaced(t *testing.T) {
 	require.ErrorContains(t, err, "fewer than 16")
 }
 
-// The map's keys are class lists as various spreadsheets export them. Each value is either the IDs that ReadClass
-// must find, or a part of its error.
+// ReadClass finds the student IDs in class lists as various spreadsheets export them. It refuses a list without a
+// heading row, or with an invalid or repeated ID. Each value in the map is either the expected IDs or a part of the
+// error.
 func TestReadClass(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "class.csv")
 	for list, want := range map[string]string{

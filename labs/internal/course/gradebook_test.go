@@ -69,8 +69,9 @@ func gradeOfOneLab(t *testing.T, graded, decisions string) (grade string, notes 
 
 const decisionHeadings = "id,assignment,points,penalty\n"
 
-// In each case, graded is the grader's output, in which "?" marks points that are held for the teacher to review. The
-// teacher's decision has the columns id, assignment, points and penalty. The penalty is a percentage.
+// A teacher's decision can replace the points from grading, or deduct a percentage as a penalty. Points marked with
+// "?" are held until a decision replaces them. Each case gives the grader's output, the decision (id, assignment,
+// points, penalty), and the resulting grade.
 func TestDecisionsChangeThePointsFromGrading(t *testing.T) {
 	for _, c := range []struct{ name, graded, decision, want string }{
 		{"held points wait for a decision", "b01,100?", "", "held"},
@@ -90,8 +91,9 @@ func TestDecisionsChangeThePointsFromGrading(t *testing.T) {
 	}
 }
 
-// A file of decisions must begin with the row id,assignment,points,penalty. The only student here is b01, and the
-// only assignment is 2A, so b09 and 3A are unknown.
+// Each of these files of decisions is refused: the heading row is wrong or missing, the student or the assignment is
+// unknown, the points or the penalty are invalid, or one assignment is decided twice. The only student here is b01,
+// and the only assignment is 2A.
 func TestAMistakeInADecisionIsAnError(t *testing.T) {
 	for decisions, want := range map[string]string{
 		"id,assignment,penalty,points\nb01,2A,20,": "begin with this row",

@@ -103,7 +103,8 @@ func (s *Server) f() {
 `, string(got))
 }
 
-// In reference, only the functions Count and sorted use the packages math/rand/v2 and sort.
+// Empty removes the imports that only the emptied functions used. In the sample file, those are math/rand/v2 and
+// sort.
 func TestUnusedImportsAreRemoved(t *testing.T) {
 	got, err := Empty([]byte(reference), []string{"Count", "sorted"}, "todo")
 	require.NoError(t, err)
@@ -117,8 +118,8 @@ func TestUnusedImportsAreRemoved(t *testing.T) {
 		"without imports there is no import declaration")
 }
 
-// In reference, nothing is named Vote, Server is a type, and ErrLate is a variable. Source code that does not parse
-// is an error too.
+// Empty fails if a name does not refer to a function, or if the source does not parse. In the sample file, nothing
+// is named Vote, Server is a type, and ErrLate is a variable.
 func TestAMissingFunctionIsAnError(t *testing.T) {
 	for _, name := range []string{"Server.Vote", "Vote", "Server", "ErrLate"} {
 		_, err := Empty([]byte(reference), []string{name}, "todo")
@@ -162,8 +163,8 @@ func atMost(n, limit int) (int, error) {
 	require.ErrorContains(t, err, "the alternative solution: cutter: there is no function Count")
 }
 
-// In reference, the method Server.Count has five lines of code and a comment line, which does not count. The function
-// Count is written on one line.
+// BodyLines counts the lines of code in a function's body, without comments. In the sample file, the method
+// Server.Count has five lines of code and a comment, and the function Count is written on one line.
 func TestBodyLines(t *testing.T) {
 	for name, want := range map[string]int{"Server.Count": 5, "Count": 1} {
 		got, err := BodyLines([]byte(reference), name)

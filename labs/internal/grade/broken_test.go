@@ -63,8 +63,11 @@ func graded(t *testing.T, g Grader, submitted files, key course.Key) report.Repo
 	return r
 }
 
-// The lab has one test, which earns one point if Do in code/do.go returns 7, as it does in solution. Each case gives
-// the submitted files, their points, and a pattern that the report must match.
+// The report on a broken or unusual submission must tell the student what is wrong. Each case gives the submitted
+// files, their points, and a pattern that the report must match.
+//
+// The lab has one test, which earns one point if the function Do in code/do.go returns 7, as it does in the correct
+// solution.
 func TestBadFilesGetAMessage(t *testing.T) {
 	t.Parallel()
 	g := smallLab(t, "Do")

@@ -30,7 +30,9 @@ func TestSharesAddUpToTheTotal(t *testing.T) {
 	}
 }
 
-// A submission may import what the reference solution imports, and also packages that only compute.
+// A submission may import what the reference solution imports, and also packages that only compute, such as slices.
+// Only a test file may import testify. The option AllowAllImports lifts these limits, and a file that does not parse
+// is refused.
 func TestWhatASubmissionMayImport(t *testing.T) {
 	root := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(root, "x.go"), []byte("package x\n\nimport \"sync\"\n"), 0o644))
@@ -123,6 +125,8 @@ func TestNoAllowedPackageStartsOrEndsProcesses(t *testing.T) {
 	}
 }
 
+// Reason explains to a student why a test did not pass. If the test failed, Reason quotes the explanation or the
+// panic from its output, or else the output itself. For any other status, it describes that status.
 func TestReasonIsTheUsefulPartOfTheOutput(t *testing.T) {
 	for _, c := range []struct {
 		result runner.Result

@@ -10,8 +10,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The function do prints the three results of Do: the number of the call that computed the value, whether the value
-// came from the journal, and the error. A failure, a new version or a truncated file causes a new computation.
+// The journal reuses a result only if its computation succeeded with the same version and inputs, and the file is
+// intact. Each expected string shows which call computed the value, whether the value came from the journal, and the
+// error.
 func TestOnlyFinishedWorkOfTheSameVersionIsResumed(t *testing.T) {
 	file, calls := filepath.Join(t.TempDir(), "new", "journal.json"), 0
 	do := func(version, inputs string, failure error) string {

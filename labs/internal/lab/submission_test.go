@@ -29,6 +29,7 @@ func TestASmallZipFileCannotFillTheMemory(t *testing.T) {
 	require.ErrorContains(t, err, "at most")
 }
 
+// A submission's files must be found even if they are inside one extra directory or zip file.
 func TestAWrappedSubmissionIsFound(t *testing.T) {
 	const answers = "labs/2a-election/answers.json"
 	var packed bytes.Buffer

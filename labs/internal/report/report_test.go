@@ -27,6 +27,9 @@ func written(t *testing.T, format string) []byte {
 	return b.Bytes()
 }
 
+// The Gradescope format contains the total score, the running time and one result for each item. A hidden seed's
+// result is not visible until the due date.
+//
 // The example report took 1.5 seconds and has three items: TestTimer with 10 of 10 points, a failed test, and a
 // hidden seed with 5 points.
 func TestGradescope(t *testing.T) {
@@ -52,8 +55,8 @@ func TestGradescope(t *testing.T) {
 	require.Equal(t, "after_due_date", got.Tests[2]["visibility"], "a hidden seed is not shown before the due date")
 }
 
-// The columns are lab, student, number, name, points, max, status and seconds. The rows are the headings, the three
-// items of the example report, and their sum.
+// The CSV format has a heading row, a row for each of the example report's three items, and a row with their sum.
+// The columns are lab, student, number, name, points, max, status and seconds.
 func TestCSV(t *testing.T) {
 	rows, err := csv.NewReader(bytes.NewReader(written(t, "csv"))).ReadAll()
 	require.NoError(t, err)

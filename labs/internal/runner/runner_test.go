@@ -50,8 +50,8 @@ func tree(t *testing.T) *overlay.Overlay {
 	return overlay.New(root)
 }
 
-// The map gives the expected status of each test in tricks. A test that exits early, is skipped, does not exist
-// or prints a fake PASS line must not count as passed.
+// A test that exits early, is skipped, does not exist or prints a fake PASS line must not count as passed. The map
+// gives the expected status of each test in the sample package, whose source is the constant named tricks.
 func TestOnlyAPassIsAPass(t *testing.T) {
 	testenv.Long(t)
 	t.Setenv("INSIDEETCD_ALL", "")

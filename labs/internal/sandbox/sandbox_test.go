@@ -80,8 +80,9 @@ func newKey(t *testing.T) string {
 	return key
 }
 
-// Each case gives an action that a sandboxed program attempts, its target, and a pattern for the resulting error. The
-// function newKey creates a teacher's key outside the sandbox, and returns its path.
+// A program in the full sandbox cannot reach the host's files or network, start a process, or write outside a small,
+// temporary /tmp. Each case gives an action that the program attempts, its target, and a pattern for the resulting
+// error. The path from newKey is that of a teacher's key outside the sandbox.
 func TestTheFullSandbox(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)

@@ -22,6 +22,8 @@ func TestAMissingCompilerSaysWhatToInstall(t *testing.T) {
 	require.ErrorContains(t, err, "apt install default-jdk-headless")
 }
 
+// Creating a workspace fails for an unknown language, and the error lists the known ones. With the language "none",
+// the workspace has no source files, and building it tells the student to name a language in node.txt.
 func TestAnEmptyWorkspaceAsksForALanguage(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "myetcd")
 	require.ErrorContains(t, create(t.Context(), dir, "c++", "../../.."), "Choose one of cpp, go,")
@@ -42,8 +44,9 @@ func TestAGoModuleMustHaveTheNameUnderWhichItIsGraded(t *testing.T) {
 	require.ErrorContains(t, err, "must be named myetcd")
 }
 
-// The build script adds one byte to the file builds, and then runs a.h, whose content decides whether the build
-// succeeds. A successful build is reused until a source changes, but a failed build is always repeated.
+// A successful build is reused until a source file changes, but a failed build is always repeated. The build script
+// counts its runs by adding one byte to a file named "builds". It then executes a.h, which contains "true" or
+// "false", so that the build succeeds or fails.
 func TestOnlyAChangeCausesANewBuild(t *testing.T) {
 	if _, err := exec.LookPath("sh"); err != nil {
 		t.Skip(err)

@@ -52,8 +52,8 @@ func TestWhatAFailureCosts(t *testing.T) {
 	}
 }
 
-// A nil scriptedJudge never finishes a check. When a class is graded, that must result in an error instead of zero
-// points.
+// If the checks run out of time while a class is graded, the result must be an error instead of zero points. A nil
+// scriptedJudge never finishes a check.
 func TestRunningOutOfTimeIsNotAGrade(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := Grader{Judge: scriptedJudge(nil), ForClass: true}
@@ -62,7 +62,9 @@ func TestRunningOutOfTimeIsNotAGrade(t *testing.T) {
 	})
 }
 
-// The submission needs third-party modules, but the teacher's module cache is empty and downloads are disabled.
+// If a submission needs a module that the teacher cannot download, the error must tell the teacher what to do, and
+// must not blame the submission for failing to build. Here the teacher's module cache is empty, and downloads are
+// disabled.
 func TestAModuleThatTheTeacherLacksIsNotTheStudentsFault(t *testing.T) {
 	t.Setenv("GOMODCACHE", t.TempDir())
 	t.Setenv("GOPROXY", "off")

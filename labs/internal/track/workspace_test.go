@@ -14,8 +14,8 @@ import (
 
 // Complete workspaces are tested in labs/own.
 
-// Start keeps the files of any directory that has a NodeFile. If a failed attempt left that file behind,
-// the next attempt would not repair the workspace.
+// If the clone lacks a file that the workspace needs, here go.sum, Start must fail and leave nothing behind.
+// Otherwise the next attempt would take the partial directory for a finished workspace, and would not repair it.
 func TestStartCreatesNoWorkspaceFromAnIncompleteClone(t *testing.T) {
 	clone := t.TempDir()
 	withoutGoSum := fstest.MapFS{

@@ -43,8 +43,8 @@ var recorded = []hop.Hop{
 func at(ms int) time.Time { return time.UnixMilli(int64(ms)) }
 
 // Each layer knows a call by a different ID. The client uses the call number, the server the request ID, the log
-// the term and index, and a watcher the revision. Follow must connect all of them. The variable recorded mixes
-// the hops of two concurrent writes, and the test follows the one with call number 7.
+// the term and index, and a watcher the revision. Follow must connect all of them, and so pick out the hops of
+// call 7 from a recording of two concurrent calls.
 func TestACallIsFollowedByAllItsIDs(t *testing.T) {
 	var steps []string
 	for _, h := range Follow(recorded, 7) {
@@ -54,7 +54,7 @@ func TestACallIsFollowedByAllItsIDs(t *testing.T) {
 		"m1 accepted", "m1 proposed", "m1 appended", "m1 replicated", "m2 received", "m3 received", "m2 saved",
 		"m1 stored", "m1 applied", "client returned",
 	}, steps)
-	// The other write, call 8, was only proposed, appended, stored and applied. There is no call 9.
+	// Call 8 was only proposed, appended, stored and applied. There is no call 9.
 	require.Len(t, Follow(recorded, 8), 4)
 	require.Empty(t, Follow(recorded, 9))
 }
@@ -92,7 +92,8 @@ m2  goroutine a.run
 	}
 }
 
-// The table steps must have exactly one entry for each Step constant that is declared in hop.go.
+// Each Step constant that is declared in hop.go must have an explanation, and there must be no explanation for
+// any other step.
 func TestEveryStepIsExplained(t *testing.T) {
 	file, err := parser.ParseFile(token.NewFileSet(), "../../../hop/hop.go", nil, 0)
 	require.NoError(t, err)
@@ -108,8 +109,8 @@ func TestEveryStepIsExplained(t *testing.T) {
 	require.Len(t, steps, declared)
 }
 
-// The recorder is opened with room for two hops, so the third is dropped. It must also ignore hops from
-// before Open and after end, and must note the goroutine, function and file that each hop comes from.
+// A recorder keeps hops only while it is open, and only as many as it has room for, which is two here. For each
+// hop, it notes the goroutine, the function and the file.
 func TestARecorderKeepsABoundedNumberOfHopsWhileItIsOpen(t *testing.T) {
 	r := &Recorder{Member: "m1"}
 	hook := hop.Hook(r.Hook)

@@ -92,8 +92,8 @@ func TestAddressesHaveNoMetadata(t *testing.T) {
 	require.Equal(t, []resolver.Address{{Addr: "a:1"}}, <-conn.updates)
 }
 
-// While the resolver's watch is interrupted, the service's only server is deleted, and the deletion is
-// compacted. The resolver can therefore only tell from the empty list that the server is gone.
+// A service's only server is deleted while the resolver's watch is interrupted, and a compaction then discards that
+// event. The resolver must list the servers again, and tell gRPC that none is left.
 func TestAServerThatLeftDuringAnInterruptionIsWithdrawn(t *testing.T) {
 	client := v3rpctest.Client(t, v3rpctest.Start(t))
 	reconnect := make(chan struct{})

@@ -42,9 +42,11 @@ func unhealthyCluster(t *testing.T, members ...string) *httptest.Server {
 	return server
 }
 
+// The command cluster-health succeeds only if all members are healthy. If a member has several URLs, the first
+// valid response decides.
+//
 // Each string is a member, and each word in it is one of its URLs. The URLs "well" and "old" report good health,
-// "ill" reports bad health, and "mad" sends an invalid response. The first valid response decides whether a
-// member is healthy, and the command succeeds only if all members are.
+// "ill" reports bad health, and "mad" sends an invalid response.
 func TestHealthCountsMembers(t *testing.T) {
 	for _, row := range []struct {
 		members []string

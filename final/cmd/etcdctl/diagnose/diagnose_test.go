@@ -91,6 +91,7 @@ func TestCompareMembers(t *testing.T) {
 	require.Empty(t, compareMembers([]*visit{{endpoint: "down:1"}}), "an unreachable member is not compared")
 }
 
+// Advice suggests a fix for a known error, even one that is wrapped in another. It returns "" for any other error.
 func TestAdviceForWrappedErrors(t *testing.T) {
 	require.Contains(t, Advice(fmt.Errorf("put: %w", rpctypes.ErrNoSpace)), "defrag")
 	silent := &clientv3.EndpointError{Step: clientv3.StepConnect, Err: clientv3.ErrSilent}
@@ -99,6 +100,8 @@ func TestAdviceForWrappedErrors(t *testing.T) {
 	require.Empty(t, Advice(nil))
 }
 
+// A member whose clock is an hour off fails the clock check, whereas slow fsyncs cause only a warning. The method
+// named machine runs both checks, using the Date header and the body of the member's /metrics response.
 func TestClockAndDiskChecks(t *testing.T) {
 	slow := `etcd_disk_wal_fsync_duration_seconds_bucket{le="0.512"} 10` + "\n"
 	for _, c := range []struct {
