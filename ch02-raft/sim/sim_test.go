@@ -114,7 +114,7 @@ func TestFramesShowARun(t *testing.T) {
 // Server 2 crashes as soon as it has begun a disk write, before it can reply. Only part of that write may
 // survive. The crash event must report the last index on the disk in Last, and the number of lost records in
 // Value.
-func TestACrashDuringAWriteSendsNoReply(t *testing.T) {
+func TestACrashDuringAWriteReportsWhatSurvived(t *testing.T) {
 	// Entry 1 is already on disk. The write has two more entries, and keep is how many of them survive.
 	for keep, last := range map[uint64]uint64{0: 1, 1: 2, 2: 3} {
 		c := Case{Engine: "toy", Nodes: 2, Seed: 1, Rates: Rates{

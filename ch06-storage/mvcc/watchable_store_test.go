@@ -247,7 +247,7 @@ func TestAWatcherWithASmallLagIsServedUnderTheLock(t *testing.T) {
 // A round of the sync loop advances a watcher only if it has read a revision that the watcher needs. Here a
 // round reads only revision 2, so the watcher that starts there advances, and the one that starts at 9 does not
 // move. The field minRev is the next revision that a watcher needs.
-func TestAChunkServesAllWatchersInItsRange(t *testing.T) {
+func TestAChunkAdvancesOnlyTheWatchersInItsRange(t *testing.T) {
 	s := newWatched(t)
 	s.limits.far, s.limits.near = chunkLimit{bytes: 1}, chunkLimit{bytes: 1}
 	for range 9 {

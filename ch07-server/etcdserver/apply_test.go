@@ -163,7 +163,7 @@ func TestTheRaftLoopWaitsForConfChanges(t *testing.T) {
 }
 
 // The committed index is never less than the applied index, and never decreases.
-func TestTheCommittedIndexIsAheadOfTheAppliedOne(t *testing.T) {
+func TestTheCommittedIndexIsNeverBehindTheAppliedOne(t *testing.T) {
 	s := started(t, config(t.TempDir()))
 	for range 10 {
 		put(t, s, "k", "v")

@@ -103,7 +103,7 @@ func TestAConfChangeCanImmediatelyFollowAnother(t *testing.T) {
 
 // A member that applies its own removal keeps running for removedDelay, so that its last messages can still reach
 // the others. Then it stops with ErrRemoved.
-func TestARemovedMemberStillAcknowledges(t *testing.T) {
+func TestARemovedMemberStopsAfterADelay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m, _ := newMemberAmong(t, voter(2, "second"))
 		began := time.Now()

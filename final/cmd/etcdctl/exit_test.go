@@ -20,7 +20,7 @@ import (
 )
 
 // The short text of an error must be the same as in etcdctl 3.4. Any further advice goes into separate hints.
-func TestHintsArePrintedAfterTheResult(t *testing.T) {
+func TestHintsAreSeparateFromTheErrorText(t *testing.T) {
 	refused := &clientv3.EndpointError{Endpoint: "m1:2379", Step: clientv3.StepTLS, Err: clientv3.ErrNoTLS}
 	const lookFirst = "retry it only if it is safe to repeat"
 	for _, c := range []struct {

@@ -21,7 +21,7 @@ var declaration = regexp.MustCompile(`(?m)^func (?:\((.*?)\) )?(\w+)\(`)
 // Two students hand in each lab. One copies the reference solution and hides its functions in variables, and the
 // other copies the lab's alternative solution. Both must be flagged for copying a published solution. However, the
 // two solutions are independent, so the second student must not be flagged for copying from the first.
-func TestACopyIsFlaggedButAnIndependentSolutionIsNot(t *testing.T) {
+func TestACopyIsFlaggedOnlyAgainstItsSource(t *testing.T) {
 	labs, err := lab.Load("../../..")
 	require.NoError(t, err)
 	if !testenv.All() {

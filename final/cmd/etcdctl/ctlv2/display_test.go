@@ -9,7 +9,7 @@ import (
 )
 
 // A server other than etcd may send a response that lacks the previous node.
-func TestADeletionWithoutPreviousNodeIsPrinted(t *testing.T) {
+func TestPrintingADeletionWithoutPreviousNodeSucceeds(t *testing.T) {
 	for _, output := range []string{"simple", "extended", "json"} {
 		require.NoError(t, (&ctl{output: output}).print(&clientv2.Response{Action: "delete", Node: &clientv2.Node{}}))
 	}
