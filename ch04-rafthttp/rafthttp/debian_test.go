@@ -183,8 +183,8 @@ func (d *mixed) awaitReady() {
 	require.NoError(d.t, etcd.Await(etcd.CheckHealth))
 }
 
-// Debian's etcd 3.4.23 and a raft node that uses this transport can form a cluster. They take turns as leader.
-// Under either one, writes and linearizable reads on Debian's member must succeed, and our node must receive
+// Debian's etcd 3.4.23 and a raft node that uses this transport can form a cluster. Whichever of them
+// leads, writes and linearizable reads on Debian's member must succeed, and our node must receive
 // the entries.
 func TestDebiansEtcdIsAPeer(t *testing.T) {
 	testenv.Long(t)

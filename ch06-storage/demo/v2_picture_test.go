@@ -13,8 +13,8 @@ import (
 )
 
 // Each frame is built from a snapshot of the store, and must agree with the store's response. If the response
-// is a single file, the frame must show that file. In the ring of 1,000 events, the slot before Back must hold
-// the event with the store's current index.
+// is a single file, the frame must show that file. The newest event in the frame's history must have the store's
+// current index.
 func TestTheV2PictureMatchesTheResponses(t *testing.T) {
 	aFile := regexp.MustCompile(`^/\S+=\S+ \(created \d+, modified \d+\)$`)
 	for _, play := range []func(lang.Story) error{playNode, playEvent, playHub, playStore} {
@@ -35,6 +35,8 @@ func TestTheV2PictureMatchesTheResponses(t *testing.T) {
 			if aFile.MatchString(f.Response) {
 				require.Contains(t, nodes, f.Response, frame.Name)
 			}
+
+			// The history is a ring of 1,000 slots, and s.Back is the next slot to be written.
 			for _, slot := range s.Slots {
 				if (slot.Slot+1)%1000 == s.Back {
 					require.Equal(t, s.Index, slot.Index, "%s: the newest event is before Back", frame.Name)

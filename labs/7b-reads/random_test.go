@@ -9,8 +9,9 @@ import (
 	"insideetcd/labs/internal/seeds"
 )
 
-// TestRandomRounds is the lab's checkpoint. It plays rounds with random retries, cancellations and leader
-// changes, and starts new reads at every stage of a round.
+// TestRandomRounds is the lab's checkpoint. A round is one exchange in which the follower asks the leader for a
+// read index. The test plays rounds with random retries, cancellations and leader changes, and starts new reads at
+// every stage. In each round, f.playRound checks which reads have finished and with what result.
 func TestRandomRounds(t *testing.T) {
 	// The seeds earn no points unless the lab's central rules hold, so check those first.
 	TestLaterReadsShareTheNextRound(t)

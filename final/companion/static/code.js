@@ -20,13 +20,12 @@ const ruleTemplates = new Map(
  * @property {string} [when] A note saying that the rule fires at another step.
  */
 
-// chooseListing returns the Listing to show. A cue is a sentence of the page that moves the picture
-// to a given step when the reader scrolls to it. The first of these that exists is chosen:
+// chooseListing returns the Listing to show, which is the first of the following that exists:
 //   - the code of the stop that the reader has scrolled to, if the picture has not moved since
 //   - the planted bug
-//   - the code that the cue names
+//   - the code named by the cue, which is the sentence that last moved the picture
 //   - the rule that fired last, or else the first one that will fire
-//   - the code of the stop that is being read
+//   - the code of that stop after all, although the picture has moved
 function chooseListing({ run, step, section, cue: reached, heading, chosen, planted, say }) {
   // While the picture moves toward a cue, the code of that cue is already shown.
   const cue = heading ?? reached;

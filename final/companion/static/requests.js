@@ -172,7 +172,8 @@ export function Exchange({ state, view, to, from = to }) {
   `;
 }
 
-// sidePoint returns a point that the arrows of an Exchange reach from the side.
+// sidePoint returns a target for the arrows of a request and its response. The arrows meet it from
+// the left or the right, whereas they meet an ordinary point from above.
 export const sidePoint = (x, y) => ({ x, y, isSide: true });
 
 function Request({ box, to, view }) {

@@ -1,4 +1,4 @@
-// This view of channels.js shows the writes to a stream to scale. Below them are the bytes of the
+// This view of channels.js draws the size of each write to a stream. Below are the bytes of the
 // latest write, grouped into the fields of its encoding. state.details is {stream, hex, fields}.
 //
 // The lesson's text can highlight a field by its name, or the decoded message by "calls 2".
