@@ -154,6 +154,18 @@ func (c *cluster) ask(id int, op sim.Op) string {
 	return text
 }
 
+// askUntilAnswered repeats a request until it gets a response, because a member refuses requests while it has no
+// leader. No other request may be in progress.
+func (c *cluster) askUntilAnswered(id int, op sim.Op) {
+	require.NoError(c.t, c.processes[id].Await(func(context.Context) error {
+		c.ask(id, op)
+		if last := c.history[len(c.history)-1]; last.Outcome != sim.Answered {
+			return fmt.Errorf("member %d has not answered: %v", id, last)
+		}
+		return nil
+	}))
+}
+
 // run acts as one client. It sends random requests to random members until ctx is done.
 func (c *cluster) run(ctx context.Context, name int) {
 	rng := rand.New(rand.NewPCG(*seed, uint64(name)))
@@ -253,8 +265,8 @@ func (c *cluster) readTraces() {
 func TestAllMembersKilledAtOnceKeepAcknowledgedWrites(t *testing.T) {
 	c := newCluster(t)
 	c.waitUntilServing(1)
-	c.ask(2, sim.Op{Kind: "put", Key: "a", New: "1"})
-	c.ask(3, sim.Op{Kind: "put", Key: "b", New: "2"})
+	c.askUntilAnswered(2, sim.Op{Kind: "put", Key: "a", New: "1"})
+	c.askUntilAnswered(3, sim.Op{Kind: "put", Key: "b", New: "2"})
 	for id := 1; id <= 3; id++ {
 		c.kill(id)
 	}
@@ -263,11 +275,8 @@ func TestAllMembersKilledAtOnceKeepAcknowledgedWrites(t *testing.T) {
 	}
 	c.waitUntilServing(1)
 	for id := 1; id <= 3; id++ {
-		c.ask(id, sim.Op{Kind: "get", Key: "a"})
-		c.ask(id, sim.Op{Kind: "get", Key: "b"})
-	}
-	for _, op := range c.history {
-		require.Equal(t, sim.Answered, op.Outcome, "a request without a response proves nothing: %v", op)
+		c.askUntilAnswered(id, sim.Op{Kind: "get", Key: "a"})
+		c.askUntilAnswered(id, sim.Op{Kind: "get", Key: "b"})
 	}
 	require.NoError(t, sim.Linearizable(c.history))
 }
