@@ -57,6 +57,13 @@ func TestBytesArriveInOrderThroughASmallBuffer(t *testing.T) {
 	})
 }
 
+func TestAWriteFailsOnceTheOtherEndIsClosed(t *testing.T) {
+	_, b, a := connected(t, 100)
+	require.NoError(t, a.Close())
+	_, err := b.Write([]byte("x"))
+	require.ErrorIs(t, err, errReset)
+}
+
 func TestAWriterWaitsForItsReader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, b, _ := connected(t, 100) // The buffer holds 100 bytes.

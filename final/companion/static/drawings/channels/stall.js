@@ -62,7 +62,7 @@ export function Stall(props) {
     />
     <${Label}
       x=${view.x(0)}
-      y=${healthyY - 16}
+      y=${healthyY - (props.wide ? 16 : 24)}
       look="soft"
       text=${isUp && now > 0 && say("heard", receivedBy(healthy))}
     />
