@@ -242,8 +242,10 @@ func (s *shop) trade(ctx context.Context, c *clientv3.Client, prices priceList, 
 
 // concurrently calls a function n times, and returns the first error.
 func concurrently(n int, call func() error) error {
+	// Until a follower's stream to the leader is open, it can queue only 64 messages, and drops any further
+	// proposals. A new cluster may still be in that state, so stay well below that number.
 	var calls errgroup.Group
-	calls.SetLimit(100)
+	calls.SetLimit(24)
 	for range n {
 		calls.Go(call)
 	}
