@@ -242,10 +242,12 @@ func (s *shop) trade(ctx context.Context, c *clientv3.Client, prices priceList, 
 
 // concurrently calls a function n times, and returns the first error.
 func concurrently(n int, call func() error) error {
-	// Until a follower's stream to the leader is open, it can queue only 64 messages, and drops any further
-	// proposals. A new cluster may still be in that state, so stay well below that number.
+	// A follower can queue only 64 messages until its stream to the leader is open, and drops any further
+	// proposals. The streams of a new cluster may not be open yet, so stay well below that number.
+	const maxCalls = 24
+
 	var calls errgroup.Group
-	calls.SetLimit(24)
+	calls.SetLimit(maxCalls)
 	for range n {
 		calls.Go(call)
 	}
