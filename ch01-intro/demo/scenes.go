@@ -14,7 +14,6 @@ var Scenes = []scene.Scene{
 	{Name: "v2", Section: "1.2", About: aboutV2, Play: compareV2WithV3},
 	{Name: "doctor", Section: "1.3.1", About: aboutDoctor, Tool: doctorTool},
 	{Name: "layers", Section: "1.3.2", About: aboutLayers, Play: layers},
-	{Name: "where", Section: "1.3.2", About: aboutWhere, Tool: whereTool},
 }
 
 // must and check are shorthands for scene.Must and scene.Check, which abort a scene that cannot

@@ -4,6 +4,7 @@
 //	go run ./final/cmd/companion -open          open the pages in a browser
 //	go run ./final/cmd/companion -open FILE…    play a recorded failure, or the traces of one run, in the playground
 //	go run ./final/cmd/companion -static DIR    write all pages as static files, for any web server
+//	go run ./final/cmd/companion where NAME     find one of etcd's names in this project, or the reverse
 package main
 
 import (
@@ -29,6 +30,10 @@ var written = lang.Text{
 var ready = lang.Text{EN: "Open %s in a browser. Press Ctrl-C to stop.\n", ZH: "請用瀏覽器開啟 %s 。按Ctrl-C結束。\n"}
 
 func main() {
+	if len(os.Args) > 1 && os.Args[1] == "where" {
+		os.Exit(where(os.DirFS("."), os.Args[2:], os.Stdout, os.Stderr))
+	}
+
 	root := flag.String("root", ".", "the project's `folder`")
 	port := flag.Int("port", companion.DefaultPort,
 		"`port` on 127.0.0.1; 0 picks a free one, which is also the default if files are given")

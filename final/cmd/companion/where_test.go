@@ -1,4 +1,4 @@
-package demo
+package main
 
 import (
 	"os"
@@ -28,13 +28,13 @@ func TestWhere(t *testing.T) {
 		{"raft.maybeCommit -lang zh", 0, "ch03-etcdraft/book/zh-CN/3.1."},
 		{"noSuchName", 1, "No walk lists"},
 		// A name that no walk lists is still found in our source code.
-		{"demo.showOurs", 0, "ch01-intro/demo/where.go:"},
+		{"demo.doctorTool", 0, "ch01-intro/demo/doctor.go:"},
 		{"maybeComit", 1, "Did you mean maybeCommit?"},
 		{"", 2, "Name a function"},
 		{"two names", 2, "Name a function"},
 	} {
 		var out strings.Builder
-		require.Equal(t, c.status, where(os.DirFS("../.."), strings.Fields(c.args), &out, &out), c.args)
+		require.Equal(t, c.status, where(os.DirFS("../../.."), strings.Fields(c.args), &out, &out), c.args)
 		require.Contains(t, out.String(), c.want)
 		require.Less(t, strings.Count(out.String(), "\n"), 24, "%s does not fit on a screen", c.args)
 	}

@@ -1,4 +1,4 @@
-package demo
+package main
 
 import (
 	"cmp"
@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
 	"slices"
 	"strings"
 	"unicode"
@@ -17,13 +16,10 @@ import (
 )
 
 var (
-	aboutWhere = lang.Text{
-		EN: "where NAME: find etcd's name in this project, or the reverse",
-		ZH: "where 名稱：從etcd的名稱找到本專案的，或反過來",
-	}
 	whereUsage = lang.Text{
-		EN: "Name a function, type, field or file, or a section of the book: go run ./ch01-intro where maybeCommit",
-		ZH: "請指定一個函式、型別、欄位或檔案，或者書中的節號：go run ./ch01-intro where maybeCommit",
+		EN: "Name a function, type, field or file, or a section of the book: " +
+			"go run ./final/cmd/companion where maybeCommit",
+		ZH: "請指定一個函式、型別、欄位或檔案，或者書中的節號：go run ./final/cmd/companion where maybeCommit",
 	}
 	notInBridge = lang.Text{EN: "No walk lists %q.", ZH: "沒有任何導讀列出%q。"}
 	today       = lang.Text{EN: "today", ZH: "現在"}
@@ -31,8 +27,6 @@ var (
 	alsoIn      = lang.Text{EN: "Also in these walks:", ZH: "這些導讀也提到了它："}
 	walkLabel   = lang.Text{EN: "walk", ZH: "導讀"}
 )
-
-func whereTool(args []string) int { return where(os.DirFS("."), args, os.Stdout, os.Stderr) }
 
 // where looks up a name in the table that maps etcd's declarations to this project's (see
 // walk.BridgeFile). It prints the rows that mention the name, or the walks for a section of the book, and
