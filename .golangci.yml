@@ -29,8 +29,8 @@ linters:
       checks: [all, -ST1000, -ST1003, -ST1005, -ST1016, -ST1020, -ST1021, -ST1022, -QF*]
     errcheck:
       exclude-functions:
-        - (*insideetcd/final/storm.client).ask # the storm's history records the error
-        - (*insideetcd/final/storm.client).do
+        - (*insideetcd/final/test/storm.client).ask # the storm's history records the error
+        - (*insideetcd/final/test/storm.client).do
   exclusions:
     presets: [std-error-handling] # Close, Flush, Print and Remove
     rules:

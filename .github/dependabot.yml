@@ -1,8 +1,8 @@
-# The modules in final/interop are left out, because each of them tests one particular version of etcd.
+# The modules in final/test/interop are left out, because each of them tests one particular version of etcd.
 version: 2
 updates:
   - package-ecosystem: gomod
-    directories: [/, /final/companion/browser]
+    directories: [/, /final/course/companion/browser]
     schedule:
       interval: monthly
     groups:

@@ -25,8 +25,8 @@
 // but never change its result. A [Call] pairs a request with the user who makes it.
 //
 // The model serves as a test oracle. Package compare checks the real stores against it, using random
-// requests from package draw, and final/consistency uses it to check what clients have observed. The
-// tests in final/e2e check the model itself against Debian's etcd.
+// requests from package draw, and final/test/consistency uses it to check what clients have observed. The
+// tests in final/test/e2e check the model itself against Debian's etcd.
 //
 // Start reading with store.go (the list of changes), then range.go, write.go, txn.go, check.go
 // (invalid requests), watch.go and lease.go. Authentication is in users.go and authorize.go, and

@@ -11,7 +11,7 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// The numbers in these tests refer to final/REGRESSIONS.md, which lists bugs that etcd and similar
+// The numbers in these tests refer to final/test/REGRESSIONS.md, which lists bugs that etcd and similar
 // programs have had.
 
 // Regression S2: a single node acknowledged writes before its WAL was synced. A committed entry in

@@ -2,7 +2,7 @@
 // simulated disk (see member.go) and prints what happens. The tour in tour.go plays a few of them.
 //
 // A scene can also produce a picture for the browser, as a series of frames that hold plain data.
-// The files whose names end in _picture.go build those frames, and JavaScript in final/companion
+// The files whose names end in _picture.go build those frames, and JavaScript in final/course/companion
 // draws them.
 package demo
 

@@ -154,7 +154,7 @@ func (m *member) consistentIndex() (index uint64) {
 
 // A member that is killed between any two steps of installing a snapshot from the leader must restart with
 // either the complete old state or the complete new one (etcd #10219). Each step names the state that is
-// expected after it. See S13 in final/REGRESSIONS.md.
+// expected after it. See S13 in final/test/REGRESSIONS.md.
 func TestRegression_S13_AMemberThatStopsWhileASnapshotArrives(t *testing.T) {
 	for last := range arrival {
 		t.Run(arrival[last].name, func(t *testing.T) {

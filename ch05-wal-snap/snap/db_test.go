@@ -140,7 +140,7 @@ func TestAFilePurgedWhileItIsLockedIsNotHeld(t *testing.T) {
 
 // The apply loop is slow and is still installing snapshot 10 when snapshot 20 is saved. Snapshot 10 is now
 // obsolete, but its file must not be removed during the installation, because the member could not continue
-// without it (etcd #18055). See S14 in final/REGRESSIONS.md.
+// without it (etcd #18055). See S14 in final/test/REGRESSIONS.md.
 func TestRegression_S14_ASecondSnapshotDoesNotRemoveTheFirstInUse(t *testing.T) {
 	dir := t.TempDir()
 	s := New(quiet, dir)

@@ -68,7 +68,7 @@ const headRecords = 2
 
 // A log that is truncated at some byte, or zeroed from that byte on, must open without an operator's help, after
 // a repair if necessary. It must keep every entry before that byte. The exception is damage to the first three
-// records (crc, metadata and snapshot), which Create has synced. See J1 in final/REGRESSIONS.md.
+// records (crc, metadata and snapshot), which Create has synced. See J1 in final/test/REGRESSIONS.md.
 func TestRegression_J1_CutOrZeroAtEveryByte(t *testing.T) {
 	testenv.Long(t)
 	v := newDamagedLog(t, 6)
@@ -123,7 +123,7 @@ func requireWritable(t *testing.T, dir string, entries int) {
 
 // The test zeroes each sector in turn, as if the whole log had been one interrupted write. Unless the sector holds
 // the head of the segment, the log must open with the entries before that sector. If records follow the sector,
-// they must be removed, and kept in a copy. See J1 in final/REGRESSIONS.md.
+// they must be removed, and kept in a copy. See J1 in final/test/REGRESSIONS.md.
 func TestRegression_J1_LoseEverySector(t *testing.T) {
 	v := newDamagedLog(t, 30)
 	require.Greater(t, v.end(), 4*sectorBytes)
@@ -155,7 +155,7 @@ func TestRegression_J1_LoseEverySector(t *testing.T) {
 }
 
 // A large last record with a zeroed sector in its middle looks like an interrupted write, so the next start must
-// remove it and keep entry 1. See J1 in final/REGRESSIONS.md.
+// remove it and keep entry 1. See J1 in final/test/REGRESSIONS.md.
 func TestRegression_J1_LastRecordLostASector(t *testing.T) {
 	w := newLog(t, DefaultSegmentBytes)
 	require.NoError(t, w.Save(state(1, 1, 0), []raftpb.Entry{entry(1, 1)}))
@@ -218,7 +218,7 @@ func TestRegression_J1_EarlierSegmentIsNeverRepaired(t *testing.T) {
 }
 
 // Every record that can be written must be readable. etcd 3.4 reads at most 10 MB. See J2 in
-// final/REGRESSIONS.md.
+// final/test/REGRESSIONS.md.
 func TestRegression_J2_RecordOfAnySizeIsReadAgain(t *testing.T) {
 	w := newLog(t, DefaultSegmentBytes)
 	huge := bigEntry(1, 1, 12_000_000)
@@ -230,7 +230,7 @@ func TestRegression_J2_RecordOfAnySizeIsReadAgain(t *testing.T) {
 }
 
 // If a damaged length field claims a huge record, the decoder must not allocate memory for all of it. See J2 in
-// final/REGRESSIONS.md.
+// final/test/REGRESSIONS.md.
 func TestRegression_J2_MemoryIsBoundedByTheFile(t *testing.T) {
 	const fileBytes = 1 << 20
 	good := appendEmptyFrame(nil, 0, CrcType)
@@ -256,7 +256,7 @@ func TestRegression_J2_MemoryIsBoundedByTheFile(t *testing.T) {
 }
 
 // Every way of reading a log verifies the checksums and reports where one is wrong. See J3 in
-// final/REGRESSIONS.md.
+// final/test/REGRESSIONS.md.
 func TestRegression_J3_ChecksumErrorNamesFileAndOffset(t *testing.T) {
 	w := cutLog(t)
 	require.NoError(t, w.Close())
@@ -283,7 +283,7 @@ func TestRegression_J3_ChecksumErrorNamesFileAndOffset(t *testing.T) {
 }
 
 // A log that was cut off between two records looks complete. Only the commit index and the database show that
-// entries are missing. See J5 in final/REGRESSIONS.md.
+// entries are missing. See J5 in final/test/REGRESSIONS.md.
 func TestRegression_J5_ATailLostAtARecordBoundaryIsReported(t *testing.T) {
 	v := newDamagedLog(t, 6)
 	entry6 := v.records[len(v.records)-2]

@@ -38,7 +38,7 @@ const crashEntries = 40
 // TestRegression_S1_KilledAnywhere starts a process that applies a log to a store, with commits, compactions and
 // defragmentations. The process is killed with SIGKILL at a chosen step. The file must then contain exactly the
 // result of the entries up to its consistent index. A second process continues and is killed at a random moment,
-// and a third one finishes the log. See S1 in final/REGRESSIONS.md.
+// and a third one finishes the log. See S1 in final/test/REGRESSIONS.md.
 //
 //	go test ./ch06-storage/backend -run KilledAnywhere -v -crash.seeds 20 -crash.every 1
 func TestRegression_S1_KilledAnywhere(t *testing.T) {

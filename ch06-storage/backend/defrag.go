@@ -72,7 +72,7 @@ const busySyncBytes = 1 << 20
 //  4. No rename happens after StopDefrag (regression S4). Otherwise the copy could overwrite a
 //     snapshot from the leader that has been moved to the same path.
 //
-// Regressions S3 and S4 are bugs that etcd once had. They are described in final/REGRESSIONS.md.
+// Regressions S3 and S4 are bugs that etcd once had. They are described in final/test/REGRESSIONS.md.
 //
 // The queue is guarded by the batch lock, and the other fields by backend.defragMu. The methods in
 // this file use the batch's embedded Mutex directly, because [batchTx.Unlock] would also publish

@@ -82,7 +82,7 @@ func TestTheCopyCatchesUp(t *testing.T) {
 }
 
 // This test simulates a crash at every step of a defragmentation while writes continue. The data on disk must
-// always match the consistent index, and the index must never decrease. See S3 in final/REGRESSIONS.md.
+// always match the consistent index, and the index must never decrease. See S3 in final/test/REGRESSIONS.md.
 func TestRegression_S3_CrashInDefragLosesNothingAndInventsNothing(t *testing.T) {
 	b := newTestBackend(t)
 	b.cfg.DefragChunk = 20
@@ -270,7 +270,7 @@ func TestWaitingDefragmentationsShareOneRun(t *testing.T) {
 }
 
 // A defragmentation waits for an open transaction, so that it never commits half of one. See S3 in
-// final/REGRESSIONS.md.
+// final/test/REGRESSIONS.md.
 func TestRegression_S3_DefragWaitsForAnOpenTransaction(t *testing.T) {
 	b := newTestBackend(t)
 	b.ForceCommit()
@@ -290,7 +290,7 @@ func TestRegression_S3_DefragWaitsForAnOpenTransaction(t *testing.T) {
 }
 
 // A crash has left a partial copy behind. Neither the next start nor the next defragmentation may use it. See S5
-// in final/REGRESSIONS.md.
+// in final/test/REGRESSIONS.md.
 func TestRegression_S5_LeftoverOfADefragIsNotUsed(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "with [a] *") // a name that a pattern would misread
 	require.NoError(t, os.Mkdir(dir, 0o700))
@@ -319,7 +319,7 @@ func TestRegression_S5_LeftoverOfADefragIsNotUsed(t *testing.T) {
 }
 
 // The database must be open with the same options before and after a defragmentation. See S5 in
-// final/REGRESSIONS.md.
+// final/test/REGRESSIONS.md.
 func TestRegression_S5_DefragKeepsTheOptions(t *testing.T) {
 	for _, cfg := range []Config{{}, {FreelistType: "map", UnsafeNoFsync: true, MmapSize: 1 << 30}} {
 		cfg.Path, cfg.Logger = filepath.Join(t.TempDir(), "db"), quiet

@@ -3,7 +3,7 @@
 // v2.go, and the helpers for the v3 scenes are in storage.go. The tour in tour.go plays a few scenes.
 //
 // A scene can also produce a picture for the browser, as a series of frames that hold plain data.
-// The files whose names end in _picture.go build those frames, and JavaScript in final/companion
+// The files whose names end in _picture.go build those frames, and JavaScript in final/course/companion
 // draws them.
 package demo
 

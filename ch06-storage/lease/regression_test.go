@@ -19,7 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// These tests are named after the regressions in final/REGRESSIONS.md.
+// These tests are named after the regressions in final/test/REGRESSIONS.md.
 
 // The leader is paused just after its server has received an offer to revoke a lease. Meanwhile,
 // another leader may renew the lease. When the server resumes and learns of the election, the lessor

@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// These tests are named after the regressions in final/REGRESSIONS.md.
+// These tests are named after the regressions in final/test/REGRESSIONS.md.
 
 // TestRegression_S1_IndexAndDataAreCommittedTogether crashes between any two steps of a member.
 // On disk the consistent index says which entries were applied, and the data must be exactly

@@ -112,7 +112,7 @@ func (h *watchHistory) Check(*rapid.T) {
 
 // In any random history, all watches must keep the seven guarantees that package mvcctest checks, and must
 // eventually receive every event. Closing the streams must leave no watchers in the counts or the gauges. (W7
-// is an entry in final/REGRESSIONS.md.)
+// is an entry in final/test/REGRESSIONS.md.)
 func TestRandomWatchHistories(t *testing.T) {
 	before := watchGauges()
 	rapid.Check(t, func(rt *rapid.T) {

@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// These tests are named after the regressions in final/REGRESSIONS.md. They run the rounds of the sync
+// These tests are named after the regressions in final/test/REGRESSIONS.md. They run the rounds of the sync
 // loop themselves.
 
 // A progress response promises that all events up to its revision have been sent. While a watcher is behind, a

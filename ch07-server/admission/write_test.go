@@ -132,7 +132,7 @@ func TestAUserSignsInWhileTheAuthStoreChanges(t *testing.T) {
 
 // If a transaction that changes keys also reads an old revision, the member does that read before it proposes
 // the transaction. A compaction that comes between the proposal and its execution then does no harm. S10 is a
-// row in final/REGRESSIONS.md.
+// row in final/test/REGRESSIONS.md.
 func TestRegression_S10_OldRevisionsAreReadBeforeTheProposal(t *testing.T) {
 	m := started(t)
 	for _, value := range []string{"old", "new"} { // revisions 2 and 3
@@ -179,7 +179,7 @@ func TestRegression_S10_OldRevisionsAreReadBeforeTheProposal(t *testing.T) {
 }
 
 // The quota is one byte, so no put fits. Deletions must still be accepted, because they are the way to free space
-// (row Q2 in final/REGRESSIONS.md).
+// (row Q2 in final/test/REGRESSIONS.md).
 func TestAFullDatabaseRaisesTheAlarmOnce(t *testing.T) {
 	m := new(raftLog).start(t, 1)
 	for range 2 {

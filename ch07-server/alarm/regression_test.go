@@ -11,7 +11,7 @@ import (
 	"insideetcd/ch06-storage/backend"
 )
 
-// Each test in this file is named after a row in final/REGRESSIONS.md.
+// Each test in this file is named after a row in final/test/REGRESSIONS.md.
 
 // everyState returns every combination of alarms that members 1 and 2 can have, including alarms of an
 // unknown type.
@@ -35,7 +35,7 @@ func everyState() (states [][]*pb.AlarmMember) {
 }
 
 // Whichever alarms are active, a member must have the same ones after a crash and after a clean stop, and must be
-// able to deactivate them all (row M5 in final/REGRESSIONS.md). The test tries every combination of four alarm
+// able to deactivate them all (row M5 in final/test/REGRESSIONS.md). The test tries every combination of four alarm
 // types on two members. Get(none) lists the alarms of every type.
 func TestRegression_M5_RestartInEveryAlarmState(t *testing.T) {
 	m := startMember(t, filepath.Join(t.TempDir(), "db"))
@@ -82,7 +82,7 @@ func (e eagerTx) Unlock() {
 
 // The test simulates a power failure after every possible commit. The file must reflect exactly the entries up to
 // its consistent index, and applying the rest of the log must bring the member back to where it was. M5 is a row
-// in final/REGRESSIONS.md.
+// in final/test/REGRESSIONS.md.
 func TestRegression_M5_PowerOffWhileAlarmsChange(t *testing.T) {
 	activate, deactivate := pb.AlarmRequest_ACTIVATE, pb.AlarmRequest_DEACTIVATE
 	log := []*pb.AlarmRequest{

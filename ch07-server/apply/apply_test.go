@@ -278,7 +278,7 @@ func TestAnEntryThatCannotBeExecutedIsNeverSkipped(t *testing.T) {
 		"a query changes nothing")
 }
 
-// The result of applying an entry must depend only on the state and the entry (row S10 in final/REGRESSIONS.md).
+// The result of applying an entry must depend only on the state and the entry (row S10 in final/test/REGRESSIONS.md).
 // Two members apply the same entries, and one of them also serves reads in between. After each entry, both must
 // have returned the same error and have the same hash, in which case firstDisagreement returns -1.
 func TestRegression_S10_MembersAgreeAfterEveryEntry(t *testing.T) {
@@ -286,7 +286,7 @@ func TestRegression_S10_MembersAgreeAfterEveryEntry(t *testing.T) {
 	require.Equal(t, -1, firstDisagreement(t, quiet, serving))
 }
 
-// The test reproduces a bug of etcd (row S10 in final/REGRESSIONS.md), to show that firstDisagreement would detect
+// The test reproduces a bug of etcd (row S10 in final/test/REGRESSIONS.md), to show that firstDisagreement would detect
 // it. A member on which no client is waiting skips the ranges in a transaction. The entry at position 3 is a
 // transaction with a put and a range at a compacted revision, so it fails on every member except that one.
 func TestRegression_S10_SkippedRangesAreDetected(t *testing.T) {

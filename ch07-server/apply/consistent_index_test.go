@@ -90,7 +90,7 @@ var changes = []struct {
 
 // A put, a delete or a Txn request runs in one store transaction, which can be committed to disk as soon as it has
 // ended. By then, the consistent index must already be the index of the request's Raft entry. Otherwise the entry
-// would be applied a second time after a crash (row S1 in final/REGRESSIONS.md).
+// would be applied a second time after a crash (row S1 in final/test/REGRESSIONS.md).
 func TestRegression_S1_AChangeCarriesItsConsistentIndex(t *testing.T) {
 	for _, change := range changes {
 		t.Run(change.name, func(t *testing.T) {
@@ -121,7 +121,7 @@ func TestACompactionIsOnDiskBeforeItsConsistentIndex(t *testing.T) {
 }
 
 // The test makes each put or delete within a request panic in turn. The panic must roll back the whole request and
-// release all locks, so that a later put succeeds (row S11 in final/REGRESSIONS.md).
+// release all locks, so that a later put succeeds (row S11 in final/test/REGRESSIONS.md).
 func TestRegression_S11_APanicLeavesNothingOfTheChange(t *testing.T) {
 	for _, change := range changes {
 		for op := 1; op <= change.ops; op++ {

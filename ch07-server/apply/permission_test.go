@@ -88,7 +88,7 @@ func compareOf(key string) *pb.InternalRaftRequest {
 // again when the entry is applied. The last two columns are the errors for user u at apply and before the
 // proposal.
 //
-// The rows marked A2 (see final/REGRESSIONS.md) need a check that etcd 3.4 omits. Our server makes that check only
+// The rows marked A2 (see final/test/REGRESSIONS.md) need a check that etcd 3.4 omits. Our server makes that check only
 // before the proposal, because all members must apply an entry alike.
 func TestPermissionsThatRequestsNeed(t *testing.T) {
 	key := func(k string) []byte { return []byte(k) }
@@ -181,7 +181,7 @@ func TestAnEntryIsBoundToTheAuthRevision(t *testing.T) {
 }
 
 // A transaction is permitted only if the user has permission for every key that its operations return or modify,
-// however deeply they are nested (row A2 in final/REGRESSIONS.md). The list d.needs holds the permissions that the
+// however deeply they are nested (row A2 in final/test/REGRESSIONS.md). The list d.needs holds the permissions that the
 // random transaction requires. The test checks them one by one to compute the expected result.
 func TestRegression_A2_APermittedTxnConsistsOfPermittedOperations(t *testing.T) {
 	m := newGuardedMember(t)

@@ -34,7 +34,7 @@ type film struct {
 	drawn    int          // the number of captions that have been used
 }
 
-// newFilm returns a film for the named module in final/companion/static/drawings.
+// newFilm returns a film for the named module in final/course/companion/static/drawings.
 func newFilm(story lang.Story, drawing string, words map[string]lang.Text, captions []caption) *film {
 	all := maps.Clone(commonWords)
 	maps.Copy(all, words)

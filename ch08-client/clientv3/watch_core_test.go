@@ -95,7 +95,7 @@ func TestProgressMovesTheResumePointOfItsWatchOnly(t *testing.T) {
 	reports, _ := c.receive(&pb.WatchResponse{WatchId: 1, Header: header(20)})
 	require.Len(t, reports, 1)
 	require.True(t, reports[0].response.IsProgressNotify())
-	// The ID -1 marks a progress notification for all watches (see W1 in final/REGRESSIONS.md).
+	// The ID -1 marks a progress notification for all watches (see W1 in final/test/REGRESSIONS.md).
 	reports, _ = c.receive(&pb.WatchResponse{WatchId: -1, Header: header(30)})
 	require.Len(t, reports, 2)
 	reports, _ = c.receive(events(1, 21))

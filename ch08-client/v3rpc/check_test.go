@@ -176,7 +176,7 @@ func TestCheckTxn(t *testing.T) {
 
 // A delete whose range end is "\x00" extends to the end of the key space. A put of a later key in the same
 // transaction would therefore write that key twice in one revision. etcd 3.4 accepts such a transaction. See S9
-// in final/REGRESSIONS.md.
+// in final/test/REGRESSIONS.md.
 func TestRegression_S9_DeleteWithoutEndCoversPut(t *testing.T) {
 	for _, ops := range [][]*pb.RequestOp{
 		then(del("a", "\x00"), put("b")),

@@ -19,7 +19,7 @@ import (
 
 // A stream renews its leases one after another, so a renewal must not wait for other members. If each of the 600
 // renewals here waited for a round trip of 20 ms, they would take 12 s, which is longer than the TTL. See A7 in
-// final/REGRESSIONS.md.
+// final/test/REGRESSIONS.md.
 func TestRegression_A7_OneStreamKeepsHundredsOfLeasesAlive(t *testing.T) {
 	const leases, ttl = 600, 10
 	inCluster(t, 20*time.Millisecond, 0, func(t *testing.T, c *cluster) {

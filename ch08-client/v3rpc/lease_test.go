@@ -76,7 +76,7 @@ func TestKeepAlive(t *testing.T) {
 }
 
 // Once a client has revoked a lease, a renewal of that lease must return a TTL of 0 (see L2 in
-// final/REGRESSIONS.md).
+// final/test/REGRESSIONS.md).
 func TestRegression_L2_NoRenewalOfARevokedLease(t *testing.T) {
 	b := newTestServer(t, nil)
 	leases := stub.NewLeaseClient(b.dial())

@@ -30,7 +30,7 @@ func grantLeases(t *testing.T, conn *grpc.ClientConn, ids ...int64) {
 
 // A client's Lock call fails at a follower that is cut off, and the client then gets the lock from the leader
 // with the same lease. When the follower reconnects, it must not clean up after the failed call by deleting the
-// client's key, or a rival could take the lock too. See L9 in final/REGRESSIONS.md.
+// client's key, or a rival could take the lock too. See L9 in final/test/REGRESSIONS.md.
 func TestRegression_L9_AFailedLockCallDoesNotReleaseALaterOne(t *testing.T) {
 	const previous, holder, rival = 1, 2, 3 // the leases of three clients
 	for name, cutAfter := range map[string]time.Duration{

@@ -13,14 +13,14 @@ import (
 )
 
 // This file decides who may call each method while authentication is enabled (see A3 in
-// final/REGRESSIONS.md). etcd 3.4 leaves that to the individual handlers, and some of them lacked a
+// final/test/REGRESSIONS.md). etcd 3.4 leaves that to the individual handlers, and some of them lacked a
 // check. Here the rules are in one table, and a method that is missing from the table cannot be
 // registered.
 //
 // As in etcd, a member checks these rules against its own copy of the users and roles, without first
 // catching up with the leader. A member that is behind may therefore accept a caller who has just lost
 // a permission. Catching up would cost every call a round trip to a quorum, and a stream that renews
-// hundreds of leases cannot afford that (see A7 in final/REGRESSIONS.md).
+// hundreds of leases cannot afford that (see A7 in final/test/REGRESSIONS.md).
 
 // caller is a rule that specifies who may call a method.
 type caller int

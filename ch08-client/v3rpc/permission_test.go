@@ -54,7 +54,7 @@ func (h testAccounts) MayRead(ctx context.Context, keys interval.Interval) error
 }
 
 // A user who may read one key must not receive events for the keys after it, however the range end is written.
-// Here the user al may read only "a". See A1 in final/REGRESSIONS.md.
+// Here the user al may read only "a". See A1 in final/test/REGRESSIONS.md.
 func TestRegression_A1_PermissionIsCheckedForTheWatchedInterval(t *testing.T) {
 	b := newTestServer(t, func(_ *testServer, ws *watchServer) {
 		ws.authorizer = testAccounts{readable: interval.Point([]byte("a"))}
@@ -93,7 +93,7 @@ func TestRegression_A1_PermissionIsCheckedForTheWatchedInterval(t *testing.T) {
 
 // The interceptor must admit only the callers that a method's rule allows, and must pass their token to the
 // handler. A method without a rule must cause a panic. The user "al" is an ordinary user. A3 in
-// final/REGRESSIONS.md describes the bug that this test guards against.
+// final/test/REGRESSIONS.md describes the bug that this test guards against.
 func TestEachKindOfCallerIsChecked(t *testing.T) {
 	g := newInterceptor(&member{leader: 1}, testAccounts{}, newStreamEnds(&member{leader: 1}, nil, nil, 0))
 	g.mayCall = map[string]caller{
@@ -141,7 +141,7 @@ func TestEachKindOfCallerIsChecked(t *testing.T) {
 }
 
 // The token of a call comes from the metadata key "token" or, if that is absent, from "authorization". The
-// arguments of the helper are pairs of metadata keys and values. The label A3 refers to final/REGRESSIONS.md.
+// arguments of the helper are pairs of metadata keys and values. The label A3 refers to final/test/REGRESSIONS.md.
 func TestCredentialsOfACall(t *testing.T) {
 	token := func(with ...string) string { return auth.CredentialsFrom(withCredentials(callContext(with...))).Token }
 	require.Equal(t, "", token())
@@ -152,7 +152,7 @@ func TestCredentialsOfACall(t *testing.T) {
 }
 
 // Any caller that the interceptor admits may list the alarms, but the handler lets only root change them. The
-// user al is an ordinary user, and etcd reports a missing token as InvalidArgument. A3 in final/REGRESSIONS.md
+// user al is an ordinary user, and etcd reports a missing token as InvalidArgument. A3 in final/test/REGRESSIONS.md
 // describes the bug that this test guards against.
 func TestOnlyRootChangesAlarms(t *testing.T) {
 	alarms := alarmRecorder{}

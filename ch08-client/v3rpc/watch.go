@@ -106,7 +106,7 @@ func spread(d time.Duration) time.Duration { return d + rand.N(d/10+1) }
 // One goroutine does nothing but receive requests, and the handler's goroutine does everything else.
 // That keeps the responses in order without a lock. The confirmation that a watcher was created comes
 // before the watcher's first event, no event follows the confirmation that the watcher was canceled,
-// and a progress notification never overtakes an event (see W1 in final/REGRESSIONS.md).
+// and a progress notification never overtakes an event (see W1 in final/test/REGRESSIONS.md).
 //
 // A slow client blocks only the handler's goroutine, in a send. In the meantime the client's requests
 // wait in the HTTP/2 buffers, and its events wait in a bounded queue in the mvcc stream. Events that do
@@ -122,7 +122,7 @@ func spread(d time.Duration) time.Duration { return d + rand.N(d/10+1) }
 //  1. The watchers map contains exactly the watchers whose creation has been reported to the client and
 //     whose cancellation has not.
 //  2. The fragments of a response are sent consecutively, and all but the last one have the Fragment
-//     flag set (see W8 in final/REGRESSIONS.md).
+//     flag set (see W8 in final/test/REGRESSIONS.md).
 type serverWatchStream struct {
 	hdr              *header
 	stream           grpc.ServerStream
@@ -268,7 +268,7 @@ func (sws *serverWatchStream) create(r *pb.WatchCreateRequest) error {
 
 // watch adds a watcher to the mvcc stream if the client may read the given keys. The permission check
 // and the watcher use the same interval, so they cannot disagree about which keys are watched (see A1
-// in final/REGRESSIONS.md).
+// in final/test/REGRESSIONS.md).
 func (sws *serverWatchStream) watch(keys interval.Interval, o mvcc.WatchOptions) (mvcc.WatchID, error) {
 	// Existing watchers outlive the stream's token, but a new one needs a token that is valid now.
 	ctx := withCredentials(sws.stream.Context())

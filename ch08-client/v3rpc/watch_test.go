@@ -29,7 +29,7 @@ type step struct {
 // at revision 4.
 //
 // In a response, "PUT a@6 was@5" is a put at revision 6 whose previous value is from revision 5. W3 and W7 are
-// bugs in final/REGRESSIONS.md.
+// bugs in final/test/REGRESSIONS.md.
 func TestWatchConversations(t *testing.T) {
 	a, compacted := []byte("a"), "id=0 rev=0 canceled compact=4"
 	watch := func(r *pb.WatchCreateRequest) *pb.WatchRequest {
@@ -127,7 +127,7 @@ func (b *testServer) converse(steps []step) {
 }
 
 // etcd 3.4.23 accepts a watcher with a negative start revision but never sends it an event (W7 in
-// final/REGRESSIONS.md). Like 3.4.38 and later, our server refuses the watcher and reports the revision as
+// final/test/REGRESSIONS.md). Like 3.4.38 and later, our server refuses the watcher and reports the revision as
 // compacted.
 func TestRegression_W7_NegativeStartBeforeAnyCompaction(t *testing.T) {
 	b := newTestServer(t, nil)
@@ -136,7 +136,7 @@ func TestRegression_W7_NegativeStartBeforeAnyCompaction(t *testing.T) {
 }
 
 // The first three puts create revisions 2 to 4, and the watcher must get only the last of them. This is bug W3 in
-// final/REGRESSIONS.md.
+// final/test/REGRESSIONS.md.
 func TestRegression_W3_AFutureWatchGetsNoEarlierEvents(t *testing.T) {
 	b := newTestServer(t, nil)
 	c := b.watch(t.Context())
@@ -160,7 +160,7 @@ func TestAWatcherReceivesNewEvents(t *testing.T) {
 }
 
 // A progress notification at revision r promises that all events up to r have been sent (W1 in
-// final/REGRESSIONS.md). requireGuarantees fails if such an event follows the notification.
+// final/test/REGRESSIONS.md). requireGuarantees fails if such an event follows the notification.
 func TestRegression_W1_ProgressComesAfterTheEvents(t *testing.T) {
 	b := newTestServer(t, nil)
 	c := b.watch(t.Context())
@@ -201,7 +201,7 @@ func TestProgressNotifyGoesToIdleWatchersThatRequestedIt(t *testing.T) {
 }
 
 // The events of a transaction that do not fit into one response are sent in consecutive fragments.
-// Joining the fragments restores the whole transaction (W8 in final/REGRESSIONS.md).
+// Joining the fragments restores the whole transaction (W8 in final/test/REGRESSIONS.md).
 func TestRegression_W8_FragmentsStayTogether(t *testing.T) {
 	const limit = 10_000
 	b := newTestServer(t, func(_ *testServer, s *watchServer) { s.fragmentBytes = limit })
@@ -435,7 +435,7 @@ func TestACanceledWatcherGetsNothingFromTheBacklog(t *testing.T) {
 
 // A progress notification is still waiting to be sent when the client creates a watcher for old revisions. The
 // server must send the notification before it confirms that watcher. Otherwise the watcher would seem to be up to
-// date before it has received its events (W1 in final/REGRESSIONS.md).
+// date before it has received its events (W1 in final/test/REGRESSIONS.md).
 func TestRegression_W1_ANewWatcherDoesNotOvertakeAProgressNotification(t *testing.T) {
 	b := newTestServer(t, nil)
 	sws := &serverWatchStream{

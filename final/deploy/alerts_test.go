@@ -23,7 +23,7 @@ import (
 	"insideetcd/ch01-intro/support/testenv/loopback"
 	"insideetcd/ch08-client/clientv3"
 	"insideetcd/final/localcluster"
-	"insideetcd/final/storm"
+	"insideetcd/final/test/storm"
 )
 
 func TestPromtoolAcceptsTheRules(t *testing.T) {

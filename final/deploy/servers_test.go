@@ -61,7 +61,7 @@ var buildOurs = sync.OnceValue(func() error {
 })
 
 var buildEtcd37 = sync.OnceValue(func() error {
-	return build(etcd37, "go", "build", "-C", "../interop/etcd37", "-buildvcs=false",
+	return build(etcd37, "go", "build", "-C", "../test/interop/etcd37", "-buildvcs=false",
 		"-ldflags=-w", "-o", filepath.Join(binaries, string(etcd37))+"/", ".", "tool")
 })
 

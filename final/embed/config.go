@@ -18,7 +18,7 @@ import (
 	"insideetcd/ch07-server/etcdserver"
 	"insideetcd/ch07-server/etcdserver/compactor"
 	"insideetcd/ch08-client/v3rpc"
-	"insideetcd/final/internal/zaplog"
+	"insideetcd/final/embed/zaplog"
 )
 
 // These are the values of [Config.ClusterState].

@@ -12,7 +12,7 @@ import (
 	"insideetcd/ch04-rafthttp/transport"
 	"insideetcd/ch07-server/etcdserver/compactor"
 	"insideetcd/ch07-server/membership"
-	"insideetcd/final/internal/zaplog"
+	"insideetcd/final/embed/zaplog"
 )
 
 // Validate checks the configuration without opening any files or ports. It returns the first problem that

@@ -39,10 +39,10 @@ var (
 	})
 	ruleEvent = explain.Rule(lang.Text{
 		EN: "compaction at C keeps everything from C on: a deletion at revision C is one of that revision's events (regression S7; book §6.2.1, compaction)",
-		ZH: "位於C的墓碑要保留：壓縮到revision C之後，從C開始的watch仍然要收到這個刪除事件（final/REGRESSIONS.md中的S7；書中§6.2.1，壓縮）",
+		ZH: "位於C的墓碑要保留：壓縮到revision C之後，從C開始的watch仍然要收到這個刪除事件（final/test/REGRESSIONS.md中的S7；書中§6.2.1，壓縮）",
 	})
 	ruleSame = explain.Rule(lang.Text{
 		EN: "one transaction may delete and put the same key: what matters is each individual change, not the transaction as a whole (regression S9; book §6.2.1, compaction)",
-		ZH: "一個交易可以先刪除一個鍵，再put它：這些變更的main revision相同，但要逐個判斷（final/REGRESSIONS.md中的S9；書中§6.2.1，壓縮）",
+		ZH: "一個交易可以先刪除一個鍵，再put它：這些變更的main revision相同，但要逐個判斷（final/test/REGRESSIONS.md中的S9；書中§6.2.1，壓縮）",
 	})
 )

@@ -3,8 +3,8 @@ package capstone
 import (
 	"testing"
 
-	"insideetcd/ch01-intro/support/overlay"
 	"insideetcd/ch01-intro/support/testenv"
+	"insideetcd/final/course/overlay"
 	"insideetcd/labs/internal/module"
 	"insideetcd/labs/internal/runner"
 	"insideetcd/labs/internal/sandbox"

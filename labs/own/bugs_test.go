@@ -9,8 +9,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"insideetcd/ch01-intro/support/overlay"
 	"insideetcd/ch01-intro/support/testenv"
+	"insideetcd/final/course/overlay"
 	"insideetcd/labs/internal/bugs"
 	"insideetcd/labs/internal/judge"
 	"insideetcd/labs/internal/track"

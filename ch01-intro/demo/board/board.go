@@ -1,5 +1,5 @@
 // Package board records the pictures in which programs send requests to a store, and the store
-// collects their changes. The module board.js in final/companion/static/drawings draws them.
+// collects their changes. The module board.js in final/course/companion/static/drawings draws them.
 package board
 
 import (

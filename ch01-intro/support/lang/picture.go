@@ -6,12 +6,12 @@ import (
 	"slices"
 )
 
-// A Picture is the animated version of a scene (a demonstration). The web pages in final/companion
+// A Picture is the animated version of a scene (a demonstration). The web pages in final/course/companion
 // display a Picture with a slider that steps through its frames. A scene adds frames while it prints
 // its text, so the frames and the text describe the same run. To see the frames instead of the text,
 // run a command such as `go run ./ch06-storage mvcc -frames`.
 type Picture struct {
-	// Drawing names the JavaScript module in final/companion/static/drawings that renders the frames.
+	// Drawing names the JavaScript module in final/course/companion/static/drawings that renders the frames.
 	Drawing string `json:"drawing"`
 
 	// Words holds the labels that the JavaScript module needs. The label "hint" explains the slider.

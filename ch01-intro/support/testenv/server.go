@@ -10,7 +10,7 @@
 // tools is launched with it. [Server] adds the addresses, flags and health checks of an etcd member.
 // [Command] is for programs that the caller waits for, such as etcdctl.
 //
-// The package must not import this project's protobuf messages, because final/interop links it
+// The package must not import this project's protobuf messages, because final/test/interop links it
 // together with the official client, which registers the same names.
 package testenv
 

@@ -1,5 +1,5 @@
 // Package record captures a run of a cluster as plain data, so that the companion (the web pages in
-// final/companion) can animate the run and jump to any step.
+// final/course/companion) can animate the run and jump to any step.
 //
 // A run is a sequence of moves. In one move, for example, a clock ticks, a message arrives or is
 // lost, or a server crashes. A [Recorder] turns each move into a [Step], which holds the resulting

@@ -17,7 +17,7 @@ import (
 
 // The test enables authentication, changes joe's roles and password, and disables authentication again. After
 // each step it checks what joe may read. The responses were recorded with curl from etcd 3.4.23, and the tests
-// in final/e2e compare many more.
+// in final/test/e2e compare many more.
 func TestUserLifecycle(t *testing.T) {
 	a := newAPI(t)
 	require.Equal(t, `{"message":"auth: No root user available, please create one"}`,

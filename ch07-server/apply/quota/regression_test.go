@@ -16,7 +16,7 @@ import (
 	"insideetcd/ch07-server/apply"
 )
 
-// Each test in this file is named after a row in final/REGRESSIONS.md.
+// Each test in this file is named after a row in final/test/REGRESSIONS.md.
 
 // store is the key store of a member, with the applier that writes to it.
 type store struct {

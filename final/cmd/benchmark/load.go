@@ -172,7 +172,7 @@ type options struct {
 	timeout      time.Duration // time limit for one run, including preparation and warm-up
 }
 
-// defaultOptions are the options that were used for the measurements shown in final/cost.svg.
+// defaultOptions are the options that were used for the measurements shown in final/cmd/benchmark/cost.svg.
 var defaultOptions = options{
 	clients:      64,
 	conns:        8,

@@ -1,6 +1,6 @@
 // Command benchmark compares our server with etcd, or with a build from an earlier commit.
 //
-//	benchmark compare --reference etcd --reference etcd-3.7 --picture final/cost.svg
+//	benchmark compare --reference etcd --reference etcd-3.7 --picture final/cmd/benchmark/cost.svg
 //	benchmark compare put-1 get-3m --before etcd-of-the-last-commit
 //	benchmark latency get lease-renew --reference etcd --reference etcd-3.7
 //

@@ -18,9 +18,9 @@ import (
 	"time"
 
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/final/companion"
-	"insideetcd/final/drill"
-	"insideetcd/final/drill/incident"
+	"insideetcd/final/course/companion"
+	"insideetcd/final/course/drill"
+	"insideetcd/final/course/drill/incident"
 )
 
 var (
@@ -89,8 +89,8 @@ so adapt its commands. Follow the drill in a browser:
 	nthHint        = lang.Text{EN: "Hint %d of 3: %s", ZH: "提示%d/3：%s"}
 	postmortem     = lang.Text{EN: "Postmortem", ZH: "事故復盤"}
 	furtherReading = lang.Text{
-		EN: "The lessons:      %s, %s\nA public report:  %s\nA model solution: final/drill/incident/solutions/%s.sh",
-		ZH: "相關章節：%s、%s\n真實案例：%s\n參考答案：final/drill/incident/solutions/%s.sh",
+		EN: "The lessons:      %s, %s\nA public report:  %s\nA model solution: final/course/drill/incident/solutions/%s.sh",
+		ZH: "相關章節：%s、%s\n真實案例：%s\n參考答案：final/course/drill/incident/solutions/%s.sh",
 	}
 )
 
@@ -187,7 +187,7 @@ func drillPrograms(ctx context.Context, use, root string, s *screen) (map[string
 	switch use {
 	case "":
 	case useLatest:
-		theirs, err := build(ctx, root, "final/interop/etcd37", s, ".", "tool")
+		theirs, err := build(ctx, root, "final/test/interop/etcd37", s, ".", "tool")
 		programs["etcd"] = filepath.Join(theirs, "etcd37")
 		programs["etcdctl"] = filepath.Join(theirs, "etcdctl")
 		programs["etcdutl"] = filepath.Join(theirs, "etcdutl")
@@ -310,7 +310,7 @@ func showOutcome(s *screen, r incident.Report) {
 			s.paragraphs(finding.Text)
 		}
 		s.paragraphs(r.Incident.Cause)
-		running, mechanism := s.in.Document("final/drill/README"), s.in.Document(r.Incident.Lesson+"/README")
+		running, mechanism := s.in.Document("final/course/drill/README"), s.in.Document(r.Incident.Lesson+"/README")
 		s.paragraphs(furtherReading.With(running, mechanism, r.Incident.Report, r.Incident.Name))
 	}
 	if r.Postmortem != nil || r.IsHopeless {

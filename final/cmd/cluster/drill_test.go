@@ -16,7 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"insideetcd/ch01-intro/support/testenv"
-	"insideetcd/final/drill/incident"
+	"insideetcd/final/course/drill/incident"
 )
 
 // Without the name of a drill, the command lists the drills. Each entry of the map is an expected error and the

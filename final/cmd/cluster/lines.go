@@ -13,8 +13,8 @@ import (
 	"sync/atomic"
 
 	"insideetcd/ch01-intro/support/testenv/loopback"
+	"insideetcd/final/course/upstream"
 	"insideetcd/final/localcluster"
-	"insideetcd/final/upstream"
 )
 
 // bookCommand returns the command for a member that runs the book's etcd, and saves its coverage counters in folder.

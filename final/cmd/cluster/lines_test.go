@@ -19,8 +19,8 @@ import (
 	"insideetcd/ch01-intro/ids"
 	"insideetcd/ch01-intro/support/testenv"
 	"insideetcd/ch08-client/clientv3"
+	"insideetcd/final/course/upstream"
 	"insideetcd/final/localcluster"
-	"insideetcd/final/upstream"
 )
 
 // A bookCluster is a running cluster of the book's etcd.
@@ -118,9 +118,9 @@ func TestTheRealEtcdRunsOnlyAsEveryMember(t *testing.T) {
 	}
 }
 
-var recordEvents = flag.Bool("record", false, "write final/upstream/recordings.json instead of checking it")
+var recordEvents = flag.Bool("record", false, "write final/course/upstream/recordings.json instead of checking it")
 
-// The file final/upstream/recordings.json lists the source lines that the book's etcd runs for events such as a
+// The file final/course/upstream/recordings.json lists the source lines that the book's etcd runs for events such as a
 // put or an election. This test plays the events again and compares the results. Timing decides some of the lines,
 // so for each event, only most of the saved lines that an idle member does not run have to run again.
 //
@@ -136,7 +136,7 @@ func TestTheSavedRecordingsCanBeRepeated(t *testing.T) {
 			rows = append(rows, string(row))
 		}
 		text := "[\n" + strings.Join(rows, ",\n") + "\n]\n"
-		require.NoError(t, os.WriteFile("../../upstream/recordings.json", []byte(text), 0o644))
+		require.NoError(t, os.WriteFile("../../course/upstream/recordings.json", []byte(text), 0o644))
 		return
 	}
 

@@ -17,7 +17,7 @@
 // reports what happens, such as which member becomes the leader and whether writes are still possible.
 // When the command exits, it stops all members, and removes their data unless -dir was given.
 //
-// The command also serves the book's companion web site (final/companion), whose live page shows the members
+// The command also serves the book's companion web site (final/course/companion), whose live page shows the members
 // in a browser.
 //
 // Start reading with main.go. In the terminal, commands.go executes what the user types, and watch.go polls
@@ -56,7 +56,7 @@ import (
 	"insideetcd/ch01-intro/support/trace/trail"
 	"insideetcd/ch01-intro/version"
 	"insideetcd/ch07-server/etcdserver"
-	"insideetcd/final/companion"
+	"insideetcd/final/course/companion"
 	"insideetcd/final/embed"
 	"insideetcd/final/localcluster"
 )

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/final/storm"
+	"insideetcd/final/test/storm"
 )
 
 // These are the exit statuses of the storm command.

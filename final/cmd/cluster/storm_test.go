@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"insideetcd/ch01-intro/support/testenv"
-	"insideetcd/final/storm"
+	"insideetcd/final/test/storm"
 )
 
 // startStorm runs the storm command in an empty directory, which also holds its temporary files. The

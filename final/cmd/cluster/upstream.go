@@ -8,9 +8,9 @@ import (
 	"path/filepath"
 
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/final/companion"
-	"insideetcd/final/internal/gobuild"
-	"insideetcd/final/upstream"
+	"insideetcd/final/course/companion"
+	"insideetcd/final/course/gobuild"
+	"insideetcd/final/course/upstream"
 )
 
 // These values of -use stand for releases of the real etcd, which the command builds from their source.

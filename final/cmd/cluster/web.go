@@ -12,8 +12,8 @@ import (
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/trace/trail"
-	"insideetcd/final/companion"
-	"insideetcd/final/companion/game"
+	"insideetcd/final/course/companion"
+	"insideetcd/final/course/companion/game"
 )
 
 // servePages starts serving the companion web site, opens it if -open was given, and returns its URL. It completes

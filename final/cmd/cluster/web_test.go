@@ -14,7 +14,7 @@ import (
 
 	"insideetcd/ch01-intro/support/testenv"
 	"insideetcd/ch08-client/clientv3"
-	"insideetcd/final/companion"
+	"insideetcd/final/course/companion"
 )
 
 // call sends body in a POST request, or sends a GET request if body is empty. It returns the response.

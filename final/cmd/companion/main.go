@@ -18,8 +18,8 @@ import (
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch02-raft/sim/record"
-	"insideetcd/final/companion"
-	"insideetcd/final/companion/site"
+	"insideetcd/final/course/companion"
+	"insideetcd/final/course/companion/site"
 )
 
 var written = lang.Text{

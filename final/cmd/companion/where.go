@@ -12,7 +12,7 @@ import (
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/scene"
-	"insideetcd/ch01-intro/support/walk"
+	"insideetcd/final/course/walk"
 )
 
 var (

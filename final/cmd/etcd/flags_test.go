@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"insideetcd/final/embed"
-	"insideetcd/final/internal/zaplog"
+	"insideetcd/final/embed/zaplog"
 )
 
 func TestFlagsBecomeConfiguration(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"insideetcd/final/internal/zaplog"
+	"insideetcd/final/embed/zaplog"
 )
 
 // logOptions holds the flags that configure logging.

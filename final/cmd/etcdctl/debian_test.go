@@ -12,7 +12,7 @@ import (
 	"insideetcd/ch01-intro/support/testenv"
 )
 
-// These tests are for details that the scenarios of final/e2e do not cover: the bytes in a restored
+// These tests are for details that the scenarios of final/test/e2e do not cover: the bytes in a restored
 // directory, and the output for a member with several URLs.
 
 const debianCtl = "etcdctl"

@@ -17,7 +17,7 @@ import (
 	"insideetcd/ch08-client/clientv2"
 	"insideetcd/ch08-client/clientv3"
 	"insideetcd/final/cmd/etcdctl/console"
-	"insideetcd/final/internal/zaplog"
+	"insideetcd/final/embed/zaplog"
 )
 
 // globals holds the flags that every command accepts. Most of them describe how to reach a cluster.

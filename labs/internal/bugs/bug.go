@@ -2,7 +2,7 @@
 //
 // A planted bug is a single text replacement in a source file, together with the name of the test that
 // must catch it. The bugs are listed in labs/bugs. They reproduce mistakes that students make, as well
-// as past regressions in etcd, whose IDs (such as S7) refer to final/REGRESSIONS.md.
+// as past regressions in etcd, whose IDs (such as S7) refer to final/test/REGRESSIONS.md.
 //
 // A bug counts as caught if its test passes without the bug but fails with it. The test must fail the same
 // way twice, on an assertion that names the broken rule. A bug that does not compile, or that makes its
@@ -19,7 +19,7 @@ import (
 	"slices"
 	"strings"
 
-	"insideetcd/ch01-intro/support/overlay"
+	"insideetcd/final/course/overlay"
 	"insideetcd/labs/internal/texts"
 )
 

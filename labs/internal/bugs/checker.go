@@ -12,7 +12,7 @@ import (
 	"time"
 	"unicode"
 
-	"insideetcd/ch01-intro/support/overlay"
+	"insideetcd/final/course/overlay"
 	"insideetcd/labs/internal/runner"
 )
 

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/overlay"
+	"insideetcd/final/course/overlay"
 	"insideetcd/labs/internal/runner"
 
 	"github.com/pmezard/go-difflib/difflib"

@@ -6,8 +6,8 @@ import (
 	"regexp"
 	"testing"
 
-	"insideetcd/ch01-intro/support/overlay"
 	"insideetcd/ch01-intro/support/testenv"
+	"insideetcd/final/course/overlay"
 	"insideetcd/labs/internal/cutter"
 	"insideetcd/labs/internal/grade"
 	"insideetcd/labs/internal/lab"

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"sync"
 
-	"insideetcd/ch01-intro/support/overlay"
+	"insideetcd/final/course/overlay"
 	"insideetcd/labs/internal/course"
 	"insideetcd/labs/internal/grade"
 	"insideetcd/labs/internal/lab"

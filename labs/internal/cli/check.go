@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/overlay"
+	"insideetcd/final/course/overlay"
 	"insideetcd/labs/internal/explain"
 	"insideetcd/labs/internal/grade"
 	"insideetcd/labs/internal/lab"

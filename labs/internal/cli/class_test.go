@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/overlay"
 	"insideetcd/ch01-intro/support/testenv"
+	"insideetcd/final/course/overlay"
 	"insideetcd/labs/internal/course"
 	"insideetcd/labs/internal/grade"
 	"insideetcd/labs/internal/lab"

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"insideetcd/ch01-intro/support/overlay"
+	"insideetcd/final/course/overlay"
 	"insideetcd/labs/internal/cutter"
 	"insideetcd/labs/internal/texts"
 

@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/overlay"
+	"insideetcd/final/course/overlay"
 	"insideetcd/labs/internal/course"
 	"insideetcd/labs/internal/lab"
 	"insideetcd/labs/internal/runner"

@@ -24,7 +24,7 @@ import (
 	"time"
 
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/overlay"
+	"insideetcd/final/course/overlay"
 	"insideetcd/labs/internal/course"
 	"insideetcd/labs/internal/explain"
 	"insideetcd/labs/internal/lab"

@@ -6,7 +6,7 @@ import (
 	"path"
 	"strings"
 
-	"insideetcd/ch01-intro/support/overlay"
+	"insideetcd/final/course/overlay"
 	"insideetcd/labs/internal/bugs"
 	"insideetcd/labs/internal/report"
 	"insideetcd/labs/internal/runner"

@@ -8,8 +8,8 @@ import (
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch01-intro/api/mvccpb"
-	"insideetcd/final/consistency"
 	"insideetcd/final/node"
+	"insideetcd/final/test/consistency"
 )
 
 // A history checks the responses that clients receive during a run. It passes successful responses to

@@ -4,7 +4,7 @@
 // The judge runs a cluster of nodes in chapter 2's simulator, which provides their clocks, network
 // and disks. The judge understands neither the nodes' messages nor their files. Instead it relies on two things
 // that every node must report: its Raft status and its responses to clients. The simulator checks each status
-// against Raft's invariants, and package final/consistency checks each response against chapter 1's model. A
+// against Raft's invariants, and package final/test/consistency checks each response against chapter 1's model. A
 // node that lies about its status is therefore still caught if it gives a wrong response.
 //
 // Each stage of the course has a few checks (checks.go), and a check is repeated with several seeds.

@@ -23,7 +23,7 @@ import (
 	"strings"
 
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/overlay"
+	"insideetcd/final/course/overlay"
 	"insideetcd/labs/internal/cutter"
 	"insideetcd/labs/internal/runner"
 	"insideetcd/labs/internal/texts"

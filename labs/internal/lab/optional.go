@@ -5,7 +5,7 @@ import (
 	"path"
 	"regexp"
 
-	"insideetcd/ch01-intro/support/overlay"
+	"insideetcd/final/course/overlay"
 	"insideetcd/labs/internal/cutter"
 )
 

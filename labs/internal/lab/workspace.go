@@ -12,8 +12,8 @@ import (
 	"slices"
 	"strings"
 
-	"insideetcd/ch01-intro/support/overlay"
-	"insideetcd/ch01-intro/support/walk"
+	"insideetcd/final/course/overlay"
+	"insideetcd/final/course/walk"
 	"insideetcd/labs/internal/module"
 	"insideetcd/labs/internal/texts"
 )

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"time"
 
-	"insideetcd/ch01-intro/support/overlay"
+	"insideetcd/final/course/overlay"
 	"insideetcd/labs/internal/sandbox"
 )
 

@@ -26,7 +26,7 @@ import (
 	"time"
 
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/overlay"
+	"insideetcd/final/course/overlay"
 	"insideetcd/final/node/watchdog"
 	"insideetcd/labs/internal/sandbox"
 )

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"insideetcd/ch01-intro/support/overlay"
 	"insideetcd/ch01-intro/support/testenv"
+	"insideetcd/final/course/overlay"
 
 	"github.com/stretchr/testify/require"
 )

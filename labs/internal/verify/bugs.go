@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"insideetcd/ch01-intro/support/overlay"
+	"insideetcd/final/course/overlay"
 	"insideetcd/labs/internal/bugs"
 	"insideetcd/labs/internal/explain"
 	"insideetcd/labs/internal/grade"

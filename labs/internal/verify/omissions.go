@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"insideetcd/ch01-intro/support/overlay"
+	"insideetcd/final/course/overlay"
 	"insideetcd/labs/internal/lab"
 	"insideetcd/labs/internal/runner"
 	"insideetcd/labs/internal/texts"

@@ -11,7 +11,7 @@ import (
 
 // A Timeline shows the path of a request through a cluster. For each member, the Timeline has one row
 // per layer that the request passed through. Timelines are drawn by
-// final/companion/static/live-timeline.js.
+// final/course/companion/static/live-timeline.js.
 type Timeline struct {
 	Index    uint64   `json:"index"` // index of the request's log entry, or 0 if it has none
 	Term     uint64   `json:"term"`

@@ -1,0 +1,109 @@
+package browser
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/chromedp/cdproto/input"
+	"github.com/stretchr/testify/assert"
+
+	"insideetcd/final/course/walk"
+)
+
+const raftLesson = "/en/ch02-raft/README.md"
+
+// scrollParagraph scrolls until the paragraph of the nth cue begins at the given fraction of the text's height,
+// or as close to it as possible. It reports whether the paragraph got there.
+func (b *tab) scrollParagraph(n int, fraction float64) bool {
+	b.t.Helper()
+	return eval[bool](b, fmt.Sprintf(`(async (text, paragraph) => {
+		const {top} = text.getBoundingClientRect();
+		const distance = () => paragraph.getBoundingClientRect().top - top - %f * (innerHeight - top);
+		text.scrollBy(0, distance());
+		await new Promise(requestAnimationFrame);
+		await new Promise(requestAnimationFrame);
+		return Math.abs(distance()) < 2;
+	})($("article"), $$(".cue")[%d].previousElementSibling)`, fraction, n))
+}
+
+// showsCue is a condition that holds if the picture is at the moment of the cue with the given index.
+const showsCue = `(cue => cue?.ariaCurrent && $(".count b")?.textContent === cue.dataset.step)($$(".cue")[%d])`
+
+// showsStart is a condition that holds if the picture is at the beginning of a scene, and no cue is playing.
+const showsStart = `$(".count b")?.textContent === "0" && !$(".cue[aria-current]")`
+
+// A cue is a sentence that moves the picture to a certain moment. It must play when its paragraph reaches the
+// reading line, a third of the way down the window. The test scrolls each paragraph to just below that line (0.35),
+// and then to just above it (0.32).
+func TestNoCueOfALessonPlaysBeforeItsParagraph(t *testing.T) {
+	b := newTab(t, pages)
+	for _, w := range walksWithPictures(t) {
+		if !w.IsLesson() {
+			continue
+		}
+		b.subtest(w.ID, func(t *testing.T) {
+			b.open("/en/" + w.File())
+			for n, cue := range w.Cues {
+				if !b.scrollParagraph(n, 0.35) {
+					continue // the paragraph is near the top of the page from the start
+				}
+				if !opensSection(b, n) {
+					b.waitFor(showsCue+` || `+showsStart, n-1)
+					assert.Zero(t, visibleParts(b, cue), "line %d: %q is shown too early", cue.Line, cue.Parts)
+				}
+
+				b.scrollParagraph(n, 0.32)
+
+				// Near the top of the page, the reading line is higher, so the cue may not be playing yet.
+				b.waitFor(showsCue+` || $("article").scrollTop < 300`, n)
+			}
+		})
+	}
+}
+
+// opensSection reports whether the paragraph of the nth cue is the first of its section. The reader reaches such
+// a paragraph together with the heading above it.
+func opensSection(b *tab, n int) bool {
+	return eval[bool](b, fmt.Sprintf(`$$(".cue")[%d].matches("h2 + * + .cue")`, n))
+}
+
+// visibleParts counts the elements of the picture that are visible and that the cue hides until it is reached.
+func visibleParts(b *tab, cue walk.Cue) int {
+	return eval[int](b, fmt.Sprintf(`%q.split(" ").filter(Boolean)
+		.flatMap(part => $$("#pane ." + part.slice(1))).filter(e => e.getClientRects().length).length`, cue.Parts))
+}
+
+// The text must have the same position and width before and after the picture is drawn. The first tab receives
+// empty scripts, so it never draws the picture.
+func TestTheTextStaysInPlaceWhenThePictureArrives(t *testing.T) {
+	withoutScripts := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasSuffix(r.URL.Path, ".js") {
+			w.Header().Set("Content-Type", "text/javascript")
+			return
+		}
+		pages.ServeHTTP(w, r)
+	})
+	const textBox = `(box => [box.left, box.top, box.width])($("article section").getBoundingClientRect())`
+
+	before, after := newTab(t, withoutScripts), newTab(t, pages)
+	for _, width := range []int64{1440, 390} {
+		for _, b := range []*tab{before, after} {
+			b.resize(width, 844)
+			b.open(raftLesson)
+		}
+		after.waitSentence("") // This waits for the picture, whatever its sentence says.
+		assert.Equal(t, eval[[]float64](before, textBox), eval[[]float64](after, textBox), "at a width of %d", width)
+	}
+}
+
+func TestTheWheelScrollsTheTextFromOverThePicture(t *testing.T) {
+	b := newTab(t, pages)
+	b.open(raftLesson)
+	b.waitSentence("")
+	command(b, input.DispatchMouseEvent, input.DispatchMouseEventParams{
+		Type: "mouseWheel", X: 1100, Y: 400, DeltaX: 1, DeltaY: 300,
+	})
+	b.waitFor(`$("article").scrollTop >= 300`)
+}

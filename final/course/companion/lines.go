@@ -1,0 +1,142 @@
+package companion
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net/http"
+	"path"
+	"slices"
+	"strings"
+
+	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/final/course/upstream"
+	"insideetcd/final/course/walk"
+)
+
+// eventTitles describes the event of each [upstream.Recording].
+var eventTitles = map[string]lang.Text{
+	upstream.OwnEvent:  {EN: "Your recording", ZH: "你的記錄"},
+	upstream.IdleEvent: {EN: "An idle cluster", ZH: "空閒的叢集"},
+
+	"put":        {EN: "A put", ZH: "一次put"},
+	"get":        {EN: "A get", ZH: "一次get"},
+	"txn":        {EN: "A transaction", ZH: "一個交易"},
+	"watch":      {EN: "A watch and its event", ZH: "一個watch及其事件"},
+	"catch-up":   {EN: "A watch from an old revision", ZH: "從舊revision開始的watch"},
+	"lease":      {EN: "A lease that expires", ZH: "租約到期"},
+	"v2":         {EN: "A v2 write", ZH: "一次v2寫入"},
+	"compaction": {EN: "A compaction", ZH: "一次壓縮"},
+	"election":   {EN: "An election", ZH: "一次選舉"},
+	"snapshot":   {EN: "A snapshot for a follower", ZH: "給Follower發快照"},
+	"restart":    {EN: "A restart", ZH: "成員重啟"},
+	"member":     {EN: "A new member", ZH: "新成員加入"},
+}
+
+// A recording is an [upstream.Recording] with the names under which the pages offer it.
+type recording struct {
+	upstream.Recording
+	ID    string `json:"id"`
+	Title string `json:"title"`
+	Who   string `json:"who"`
+}
+
+// recordings returns the reader's own recordings, if there are any, followed by the saved ones.
+func (c *companion) recordings(p *page) (all []recording) {
+	var own []upstream.Recording
+	if c.Recorded != nil {
+		own = c.Recorded()
+	}
+
+	for _, r := range slices.Concat(own, upstream.Saved()) {
+		role := liveWords["follower"]
+		if r.Leads {
+			role = liveWords["leader"]
+		}
+		all = append(all, recording{
+			Recording: r,
+			ID:        r.Event + "-" + cmp.Or(r.Member, role.EN),
+			Title:     eventTitles[r.Event].In(p.In),
+			Who:       strings.TrimSpace(r.Member + " " + role.In(p.In)),
+		})
+	}
+	return all
+}
+
+// serveLines serves all recordings as JSON, for static/etcd-lines.js.
+func (c *companion) serveLines(p *page) {
+	p.w.Header().Set("Content-Type", "application/json")
+	_ = json.NewEncoder(p.w).Encode(c.recordings(p)) // fails only if the browser has disconnected
+}
+
+// A function is a row in the table of the functions that ran.
+type function struct {
+	Name   string
+	IsIdle bool   // whether an idle cluster runs the same lines
+	Cells  []link // for each member, the number of lines that ran; the zero link if none did
+}
+
+// functionsThatRan serves the page that lists, by package, the functions that ran during one event.
+func (c *companion) functionsThatRan(p *page) {
+	event := p.r.PathValue("event")
+	var events []link
+	var members, idle []recording
+	for _, r := range c.recordings(p) {
+		to := link{Text: r.Title, URL: p.Link("lines/" + r.Event), Current: r.Event == event}
+		if !slices.Contains(events, to) {
+			events = append(events, to)
+		}
+		if r.Event == event {
+			members = append(members, r)
+		}
+		if r.Event == upstream.IdleEvent {
+			idle = append(idle, r)
+		}
+	}
+	if members == nil {
+		p.notFound()
+		return
+	}
+
+	ran := upstream.Lines{}
+	for _, m := range members {
+		maps.Copy(ran, m.Lines)
+	}
+	files := p.needEtcd()
+	packages := map[string][]function{}
+	for _, file := range slices.Sorted(maps.Keys(ran)) {
+		declared, _ := walk.Declarations(files, walk.BookTag+"/"+file)
+		for _, name := range slices.Sorted(maps.Keys(declared)) {
+			if f, ok := summarize(p, name, declared[name], members, idle); ok {
+				packages[path.Dir(file)] = append(packages[path.Dir(file)], f)
+			}
+		}
+	}
+
+	p.Tab, p.Title = "read", members[0].Title
+	p.Content = map[string]any{"Events": events, "Members": members, "Packages": packages}
+	p.render(http.StatusOK, "lines")
+}
+
+// summarize counts the lines of the function d that each member ran. It reports false if none ran.
+func summarize(p *page, name string, d walk.Declaration, members, idle []recording) (f function, hasRun bool) {
+	file := strings.TrimPrefix(d.File, walk.BookTag+"/")
+	f = function{Name: name, IsIdle: true, Cells: make([]link, len(members))}
+	for i, m := range members {
+		count := 0
+		for line := d.Line; d.Contains(line); line++ {
+			if m.Lines.Has(file, line) {
+				count++
+				hasLine := func(r recording) bool { return r.Lines.Has(file, line) }
+				f.IsIdle = f.IsIdle && slices.ContainsFunc(idle, hasLine)
+			}
+		}
+		if count > 0 {
+			source := fmt.Sprintf("etcd/%s?lines=%s#L%d", d.File, m.ID, d.Line)
+			f.Cells[i] = link{Text: fmt.Sprint(count), URL: p.Link(source)}
+			hasRun = true
+		}
+	}
+	return f, hasRun
+}

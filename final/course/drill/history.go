@@ -1,0 +1,255 @@
+package drill
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"insideetcd/ch01-intro/ids"
+	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/final/course/drill/incident"
+)
+
+// history holds what the drill has observed so far.
+type history struct {
+	began   time.Time
+	dangers []lang.Text // everything that the method dangers has returned, without repetitions
+	incident.Report
+}
+
+// Report returns the current state of the drill.
+func (d *Drill) Report() incident.Report {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+
+	r := d.history.Report
+	r.Incident = d.Incident
+	r.Command = ". " + quote(d.path("env")) + " && systemctl status"
+	r.Lanes = slices.Clone(r.Lanes)
+	for i := range r.Lanes {
+		r.Lanes[i].Spans = slices.Clone(r.Lanes[i].Spans)
+	}
+	return r
+}
+
+var (
+	shopFails = lang.Text{
+		EN: "The cluster is healthy, but the shop cannot take orders.",
+		ZH: "叢集是健康的，但網店無法接單。",
+	}
+	serviceIsBack = lang.Text{
+		EN: "The service is back. When your repair is complete, type done in the terminal that started the drill.",
+		ZH: "服務恢復了。確認修完之後，在啟動演練的終端機裡輸入done。",
+	}
+	repaired   = lang.Text{EN: "The cluster and the shop are healthy again.", ZH: "叢集和網店都恢復正常了。"}
+	harmed     = lang.Text{EN: "The cluster works again, but the repair has done harm.", ZH: "叢集恢復了，但這次修復造成了損害。"}
+	staleCache = lang.Text{EN: "taking orders, with a stale cache", ZH: "正常接單，但快取已過時"}
+	hopeless   = lang.Text{
+		EN: "The shop's data is in no member and no backup. Unless you have a copy elsewhere, the cluster cannot be saved.",
+		ZH: "成員和備份裡都沒有網店的資料了。除非你在別處留了副本，否則叢集已經無法挽救。",
+	}
+)
+
+// check observes the cluster and the shop, adds the result to the history, and reports whether both are healthy.
+func (d *Drill) check(ctx context.Context) bool {
+	seen := d.observe(ctx)
+	isHopeless := seen.isHopeless(d.Dir)
+
+	d.shop.mu.Lock()
+	failure, log := d.shop.failure, slices.Clone(d.shop.log)
+	d.shop.mu.Unlock()
+
+	sentence, hasProblem := seen.problem()
+	if !hasProblem && d.unresolved != nil {
+		sentence, hasProblem = d.unresolved()
+	}
+	switch {
+	case isHopeless:
+		sentence = hopeless
+	case !hasProblem && failure != nil:
+		sentence = shopFails
+	case !hasProblem:
+		sentence = serviceIsBack
+	}
+
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	h := &d.history
+	if h.Postmortem != nil { // the drill was finished during this check
+		return false
+	}
+
+	for _, danger := range d.dangers(seen) {
+		if !slices.Contains(h.dangers, danger) {
+			h.dangers = append(h.dangers, danger)
+		}
+	}
+	h.Sentence, h.IsHopeless, h.ShopLog = sentence, isHopeless, log
+	h.Elapsed = time.Since(h.began)
+	for i, m := range seen.members {
+		span, detail := m.describe()
+		h.extend(i, m.name, span, detail)
+	}
+	span, detail := describeShop(failure)
+	h.extend(len(seen.members), "shop", span, detail)
+	return sentence == serviceIsBack
+}
+
+// extend continues lane i up to the present, and begins a new span if the role or the term has changed.
+func (h *history) extend(i int, name string, now incident.Span, detail lang.Text) {
+	if i == len(h.Lanes) {
+		h.Lanes = append(h.Lanes, incident.Lane{Name: name, Spans: []incident.Span{now}})
+	}
+	lane := &h.Lanes[i]
+	lane.Detail = detail
+
+	last := &lane.Spans[len(lane.Spans)-1]
+	last.To = h.Elapsed
+	if last.Role != now.Role || last.Term != now.Term {
+		now.From, now.To = h.Elapsed, h.Elapsed
+		lane.Spans = append(lane.Spans, now)
+	}
+}
+
+// describe returns the member's role, both for drawing and in words.
+func (m memberView) describe() (incident.Span, lang.Text) {
+	if m.status == nil {
+		return incident.Span{Role: "down"}, lang.Text{EN: "no response", ZH: "沒有回應"}
+	}
+
+	span, word := incident.Span{Role: "follower", Term: m.status.RaftTerm}, lang.Text{EN: "follower", ZH: "Follower"}
+	switch {
+	case m.status.Leader == 0: // without PreVote, its term rises every second or two
+		span, word = incident.Span{Role: "candidate"}, lang.Text{EN: "no leader", ZH: "沒有Leader"}
+	case m.status.Leader == m.status.Header.MemberId:
+		span.Role, word = "leader", lang.Text{EN: "leader", ZH: "Leader"}
+	case m.status.IsLearner:
+		word = lang.Text{EN: "learner", ZH: "Learner"}
+	}
+	detail := lang.Text{EN: "%s · term %d · revision %d", ZH: "%s · 任期%d · revision %d"}
+	return span, detail.With(word, m.status.RaftTerm, m.status.Header.Revision)
+}
+
+func describeShop(failure error) (incident.Span, lang.Text) {
+	if failure != nil {
+		return incident.Span{Role: "failing"}, lang.Text{EN: "orders fail", ZH: "下單失敗"}
+	}
+	return incident.Span{Role: "working"}, lang.Text{EN: "taking orders", ZH: "正常接單"}
+}
+
+// cacheDelay is how long the shop's cache may take to catch up before it counts as stale.
+const cacheDelay = 2 * time.Second
+
+// conclude writes the postmortem. It returns false if the cluster turns out to have a problem again.
+func (d *Drill) conclude(ctx context.Context) bool {
+	d.shop.ordering.Lock()
+	defer d.shop.ordering.Unlock()
+	seen := d.observe(ctx)
+	if _, hasProblem := seen.problem(); hasProblem {
+		return false
+	}
+
+	data := seen.members[0].data
+	waiting, cancel := context.WithTimeout(ctx, cacheDelay)
+	defer cancel()
+	_ = poll(waiting, "the cache", func() bool { return d.shop.staleKeys(data) == 0 }) // Stale has the result
+	p := &incident.Postmortem{Stale: d.shop.staleKeys(data), Hazards: d.hazards(seen)}
+
+	d.shop.mu.Lock()
+	p.Downtime, p.Acknowledged = d.shop.downtime, len(d.shop.acknowledged)
+	for key := range differences(d.shop.acknowledged, data) {
+		p.Lost++
+		if !d.unavoidable[key] {
+			p.Avoidable++
+		}
+	}
+	d.shop.mu.Unlock()
+
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	p.Hazards = slices.Concat(d.history.dangers, p.Hazards)
+	d.history.Sentence, d.history.Postmortem = repaired, p
+	if p.Findings()[0].IsHarm {
+		d.history.Sentence = harmed
+	}
+	if p.Stale > 0 {
+		d.history.Lanes[len(seen.members)].Detail = staleCache
+	}
+	return true
+}
+
+var (
+	stillForced = lang.Text{
+		EN: "`%s.yml` still has `force-new-cluster: true`. Remove that line, or the member will throw out the other two at its next start.",
+		ZH: "`%s.yml`裡還留著`force-new-cluster: true`。要刪掉這一行，否則這個成員下次啟動時，又會把另外兩個踢出叢集。",
+	}
+	oldIdentity = lang.Text{
+		EN: "%s came back under its old ID, without its log. It had forgotten its votes and the entries that it had confirmed, so an election could have lost acknowledged writes.",
+		ZH: "%s丟了日誌，卻沿用舊ID回到了叢集。它忘記了自己投過的票和確認過的條目，這期間如果發生選舉，已確認的寫入就可能丟失。",
+	}
+	wasSplit = lang.Text{
+		EN: "For a while, %s each led a cluster of its own, and each could acknowledge writes. Joining such clusters again keeps the writes of only one.",
+		ZH: "%s曾經同時各自領導一個叢集，而且都能確認寫入，也就是發生了腦裂。重新合併時，只有一邊的寫入能保留下來。",
+	}
+	stillDamaged = lang.Text{
+		EN: "%s is the member whose database was damaged, and it is still in service. Replace it, because you cannot know what else its disk has changed.",
+		ZH: "%s的資料庫損壞過，卻仍在提供服務。應該替換它，因為誰也不知道它的磁碟還改壞了什麼。",
+	}
+	quotaLifted = lang.Text{
+		EN: "The quota was raised or removed on %s, but nothing compacts the history. The database will keep growing until it fills the new quota or the disk.",
+		ZH: "%s的配額被調大或取消了，卻沒有開啟自動壓縮。資料庫還會一直增長，直到占滿新的配額或整塊磁碟。",
+	}
+	notVerifying = lang.Text{
+		EN: "`shop.yml` turns off the verification of certificates. The shop would send its orders to anyone who poses as etcd.",
+		ZH: "`shop.yml`裡設了不驗證伺服器。任何人只要冒充etcd，就能收到網店的訂單。",
+	}
+)
+
+// memberSettings is the part of a member's configuration file that the postmortem looks at.
+type memberSettings struct {
+	ForceNewCluster bool   `yaml:"force-new-cluster"`
+	Retention       string `yaml:"auto-compaction-retention"`
+}
+
+// dangers lists what puts acknowledged writes at risk at this moment. The postmortem reports it even if it was
+// corrected later, and nothing was lost.
+func (d *Drill) dangers(seen observation) (all []lang.Text) {
+	if leaders := seen.leaders(); len(leaders) > 1 {
+		all = append(all, wasSplit.With(enumerate(leaders)))
+	}
+	for _, m := range seen.members {
+		if m.data != nil && d.emptied[m.name] == ids.ID(m.status.Header.MemberId) {
+			all = append(all, oldIdentity.With(m.name))
+		}
+	}
+	return all
+}
+
+// hazards lists the trouble that a repair has left behind, although the cluster is healthy.
+func (d *Drill) hazards(seen observation) (all []lang.Text) {
+	var growing []string
+	for _, m := range seen.members {
+		settings, _ := readYAML[memberSettings](d.path(m.name + ".yml")) // a broken file forces nothing
+		if settings.ForceNewCluster {
+			all = append(all, stillForced.With(m.name))
+		}
+		if d.damaged == ids.ID(m.status.Header.MemberId) {
+			all = append(all, stillDamaged.With(m.name))
+		}
+
+		// A higher quota is a reasonable precaution after a compaction, but no substitute for one.
+		neverCompacted := m.hash != nil && m.hash.CompactRevision <= 0
+		isLifted := m.quota < 0 || m.quota > d.quota && neverCompacted
+		if isLifted && (settings.Retention == "" || settings.Retention == "0") {
+			growing = append(growing, m.name)
+		}
+	}
+	if growing != nil {
+		all = append(all, quotaLifted.With(enumerate(growing)))
+	}
+
+	if settings, _ := readYAML[shopSettings](d.path("shop.yml")); settings.SkipVerify {
+		all = append(all, notVerifying)
+	}
+	return all
+}

@@ -1,0 +1,184 @@
+//go:build unix
+
+package drill
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/ch01-intro/support/testenv"
+	"insideetcd/final/course/drill/incident"
+)
+
+// todaysWrites counts the new prices and the orders that came after the backup.
+const todaysWrites = 6 + ordersToday
+
+var (
+	m2IsDown = symptoms[0].text.With(lang.Text{EN: "m2", ZH: "m2"})
+
+	restore      = incident.Find("all-down").Solution()
+	plainRestore = strings.Replace(restore, "--bump-revision 1000000 --mark-compacted", "", 1)
+)
+
+// mistakes lists repairs that are tempting or careless, and checks what the drill makes of each.
+var mistakes = []struct {
+	drill, name string
+	play        func(*testing.T, player)
+}{
+	{"writes-fail", "disarming the alarm is not enough", func(_ *testing.T, p player) {
+		p.run("etcdctl --endpoints $M1 del /reports/sales; etcdctl --endpoints $M1 alarm disarm")
+		p.staysOpen()
+	}},
+	{"writes-fail", "removing the quota is reported", func(t *testing.T, p player) {
+		p.run("sed -i.old '/^quota/d' m1.yml m2.yml; echo 'quota-backend-bytes: -1' >>m2.yml")
+
+		// m3 gets a higher quota too, but it would also compact its history.
+		p.run("sed -i.old 's/8388608/1000000000/' m3.yml; echo 'auto-compaction-retention: 1h' >>m3.yml")
+		p.run("systemctl restart m1 m2 m3; until etcdctl alarm disarm; do sleep 1; done")
+		want := quotaLifted.With(enumerate([]string{"m1", "m2"}))
+		require.Equal(t, []lang.Text{want}, p.finish(harmed).Hazards)
+	}},
+	{"writes-fail", "a higher quota after a compaction does no harm", func(_ *testing.T, p player) {
+		p.run(p.Incident.Solution() + "sed -i.old '/^quota/d' m?.yml; systemctl restart m1 m2 m3")
+		p.finish(repaired)
+	}},
+	{"writes-fail", "deleted orders count as lost", func(t *testing.T, p player) {
+		p.run("etcdctl --endpoints $M1 del /shop/orders/0000 --prefix\n" + p.Incident.Solution())
+		require.Equal(t, 99, p.finish(harmed).Avoidable)
+	}},
+
+	{"member-down", "an empty member does not start under its old ID", func(t *testing.T, p player) {
+		p.run("systemctl start m2 || true")
+		p.staysOpen()
+		require.Equal(t, "m2       failed\n", p.run("systemctl status m2"))
+	}},
+	{"member-down", "forcing it back in is reported, even if it is replaced later", func(t *testing.T, p player) {
+		p.run("echo 'unsafe-rejoin-empty: true' >>m2.yml; systemctl restart m1 m3")
+
+		// A member that joins asks its peers only once, and exits if they are not listening yet.
+		p.run("until etcdctl --endpoints $M1,$M3 endpoint health; do sleep 1; done")
+		p.run("systemctl start m2 || { tail m2.log; false; }")
+		p.await(serviceIsBack)
+		p.run(p.Incident.Solution())
+		require.Equal(t, []lang.Text{oldIdentity.With("m2")}, p.finish(harmed).Hazards)
+	}},
+	{"member-down", "two clusters are reported, even if they lose no write", func(t *testing.T, p player) {
+		p.run(`systemctl stop shop m1 m3
+			cp m1.yml m1.yml.old; cp m3.yml m3.yml.old
+			echo 'force-new-cluster: true' | tee -a m1.yml m3.yml
+			systemctl start m1 m3
+			mv m1.yml.old m1.yml; mv m3.yml.old m3.yml`)
+		bothLead := func() bool {
+			lanes := p.Report().Lanes
+			return strings.HasPrefix(lanes[0].Detail.EN, "leader") && strings.HasPrefix(lanes[2].Detail.EN, "leader")
+		}
+		require.Eventually(t, bothLead, timeout, checkInterval)
+
+		p.run("systemctl stop m1; mv m1.etcd m1.old\n" + incident.Find("no-leader").Solution() + "systemctl start shop")
+		want := wasSplit.With(enumerate([]string{"m1", "m3"}))
+		require.Equal(t, []lang.Text{want}, p.finish(harmed).Hazards)
+	}},
+	{"member-down", "adding before removing is refused", func(t *testing.T, p player) {
+		require.Contains(t, p.run("! etcdctl --endpoints $M1 member add m4 --peer-urls http://127.0.0.1:1"), "unhealthy")
+		p.staysOpen()
+	}},
+
+	{"blackout", "deleting the WAL does not bring the member back", func(_ *testing.T, p player) {
+		p.run("rm m2.etcd/member/wal/*; systemctl start m2 || true")
+		p.staysOpen()
+		p.await(m2IsDown)
+	}},
+
+	{"no-leader", "restoring the backup loses today's writes", func(t *testing.T, p player) {
+		p.run(restore)
+		require.Equal(t, todaysWrites, p.finish(harmed).Avoidable)
+	}},
+	{"no-leader", "a forgotten force-new-cluster is reported", func(t *testing.T, p player) {
+		p.run(strings.Replace(p.Incident.Solution(), "mv m3.yml.old m3.yml", "", 1))
+		require.Equal(t, []lang.Text{stillForced.With("m3")}, p.finish(harmed).Hazards)
+	}},
+
+	{"all-down", "a restore without a higher revision leaves the cache stale", func(t *testing.T, p player) {
+		p.run(plainRestore)
+		postmortem := p.finish(harmed)
+		require.GreaterOrEqual(t, postmortem.Stale, todaysWrites)
+		require.Zero(t, postmortem.Avoidable)
+	}},
+	{"all-down", "the drill waits for the reader to restart the shop", func(t *testing.T, p player) {
+		p.run(plainRestore)
+		p.await(serviceIsBack)
+		isOver := func() bool { return p.Report().Postmortem != nil }
+		require.Never(t, isOver, recoveryTime, checkInterval)
+
+		p.run("systemctl restart shop")
+		p.finish(repaired)
+	}},
+	{"all-down", "an empty cluster is no repair", func(_ *testing.T, p player) {
+		p.run("sed -i.old 's/existing/new/' m?.yml; systemctl start m1 m2 m3")
+		p.await(ordersMissing)
+		p.staysOpen()
+	}},
+	{"all-down", "without the backup, nothing can be saved", func(t *testing.T, p player) {
+		require.False(t, p.Report().IsHopeless)
+		p.run(`rm -r "$PWD"`)
+		require.True(t, p.await(hopeless).IsHopeless)
+	}},
+
+	{"no-prices", "compacting and restoring loses today's writes", func(t *testing.T, p player) {
+		p.run("etcdctl --endpoints $M1 compaction 340\n" + restore)
+		require.Equal(t, todaysWrites, p.finish(harmed).Avoidable)
+	}},
+
+	{"cannot-connect", "turning off verification is no repair, and is reported", func(t *testing.T, p player) {
+		p.run("sed -i.old 's/false/true/' shop.yml; systemctl restart shop")
+		p.staysOpen()
+		require.Equal(t, "taking orders", p.Report().Lanes[3].Detail.EN)
+
+		p.run(p.Incident.Solution())
+		require.Equal(t, []lang.Text{notVerifying}, p.finish(harmed).Hazards)
+	}},
+
+	{"wrong-price", "replacing the good members spreads the wrong price", func(t *testing.T, p player) {
+		p.run("until grep 'tea for 18' shop.log && grep 'tea for 98' shop.log; do sleep 1; done")
+		for _, n := range []string{"2", "3"} {
+			p.await(dataDiffers)
+			p.run(strings.NewReplacer("m2", "m"+n, "PEER2", "PEER"+n).Replace(incident.Find("member-down").Solution()))
+		}
+		require.Equal(t, 1, p.finish(harmed).Avoidable)
+	}},
+	{"wrong-price", "writing the price again only hides the damage", func(t *testing.T, p player) {
+		p.run("etcdctl --endpoints $M2 put /shop/prices/tea 98.00")
+		p.await(historyDiffers)
+		p.staysOpen()
+
+		// A compaction removes the damaged record, after which even the hashes agree.
+		p.run(`etcdctl compaction --physical $(etcdctl get any -w fields | awk '/^"Revision"/ {print $3}')`)
+		require.Equal(t, []lang.Text{stillDamaged.With("m1")}, p.finish(harmed).Hazards)
+	}},
+
+	{"missing-service", "a restart helps only until the next outage", func(_ *testing.T, p player) {
+		p.run("systemctl restart payments")
+		p.await(vanishedAgain)
+	}},
+	{"missing-service", "a long TTL keeps a frozen service in the registry", func(_ *testing.T, p player) {
+		p.run("sed -i.old 's/ttl = 3/ttl = 3600/' payments.go; systemctl restart payments")
+		p.await(listedTooLong)
+		p.staysOpen()
+	}},
+}
+
+// A drill must not accept a careless repair as a good one. For example, it stays open if the repair does not work,
+// and its postmortem reports writes that were lost needlessly. Each row of the mistakes table tries one repair and
+// checks the outcome.
+func TestTemptingRepairs(t *testing.T) {
+	testenv.Long(t)
+	for _, mistake := range mistakes {
+		t.Run(mistake.drill+"/"+mistake.name, func(t *testing.T) {
+			t.Parallel()
+			mistake.play(t, play(t, mistake.drill, ourPrograms(t)))
+		})
+	}
+}
