@@ -8,6 +8,7 @@ import (
 	"maps"
 	"os/exec"
 	"path"
+	"regexp"
 	"slices"
 
 	"github.com/bufbuild/protocompile"
@@ -58,6 +59,10 @@ var plugins = []plugin{
 	},
 }
 
+// versionComment matches the comment in which a plugin states its version. It is left out, because otherwise
+// every update of a plugin's module would change all the generated files.
+var versionComment = regexp.MustCompile(`(?m)^// (versions:|\W*protoc\S* +(v\d|version:|\(unknown\)).*)\n`)
+
 // protoCode returns the files that the plugins generate from all .proto files.
 func protoCode(top fs.FS) (output, error) {
 	files, err := compile(top)
@@ -72,7 +77,7 @@ func protoCode(top fs.FS) (output, error) {
 			return nil, err
 		}
 		for _, f := range resp.File {
-			out[f.GetName()] = []byte(f.GetContent())
+			out[f.GetName()] = versionComment.ReplaceAll([]byte(f.GetContent()), nil)
 		}
 	}
 	return out, nil
