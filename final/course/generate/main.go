@@ -7,16 +7,18 @@
 //     the generated parts of the lessons and walks (walks.go), the guides (guides.go) and RULES.md
 //     (rules.go), and converts the Chinese pages to Simplified Chinese. It also reports English sections
 //     that have changed while their translation has not (translations.go).
-//  3. It records the scenes that the companion plays, unless they are up to date (recordings.go).
+//  3. It records the demos that a page needs and that have no recording yet (recordings.go).
 //
 // A lesson is a chapter's README. A walk is a page that leads the reader through the code behind one
 // section of the book, as a series of stops that each show a declaration. A guide is any other translated
-// page. A scene is a small demo program, and the companion is the web application that shows all of these.
+// page. The companion is the web application that shows all of these.
 //
-// .ci/run fails if generating changes a file. Its long run also records all scenes again.
+// After changing what a demo shows, name its chapter to record that chapter's demos again:
+//
+//	go run ./final/course/generate ch06-storage
 package main
 
-//go:generate go run . ../../..
+//go:generate go run -C ../../.. ./final/course/generate
 
 import (
 	"bytes"
@@ -34,21 +36,14 @@ import (
 type output map[string][]byte
 
 func main() {
-	if len(os.Args) != 2 {
-		fmt.Fprintln(os.Stderr, "usage: go generate ./...")
-		os.Exit(2)
-	}
-	if err := run(os.Args[1]); err != nil {
-		fmt.Fprintf(os.Stderr, "%v\nFix the mistakes above, and run go generate ./... again.\n", err)
+	if err := run(os.Args[1:]); err != nil {
+		fmt.Fprintf(os.Stderr, "%v\nFix the mistakes above, and run the command again.\n", err)
 		os.Exit(1)
 	}
 }
 
-// run generates all files for the project in the directory root.
-func run(root string) error {
-	if err := os.Chdir(root); err != nil {
-		return err
-	}
+// run generates all files for the project in the current directory, and records the given chapters again.
+func run(chapters []string) error {
 	for _, generate := range []func(fs.FS) (output, error){protoCode, pages} {
 		files, err := generate(os.DirFS("."))
 		if err != nil {
@@ -58,7 +53,7 @@ func run(root string) error {
 			return err
 		}
 	}
-	return updateRecordings()
+	return updateRecordings(chapters)
 }
 
 // pages returns all generated Markdown pages. If any page has mistakes, the result is only an error that

@@ -1,9 +1,7 @@
 package main
 
 import (
-	"bytes"
 	"cmp"
-	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -21,51 +19,56 @@ import (
 	"insideetcd/final/course/walk"
 )
 
-// stampsFile has a line for each [recording], called its stamp. The stamp is a checksum of the recording
-// and all its inputs, so a recording is up to date as long as its stamp is in the file. The file is
-// committed, which means that a new clone has nothing to record. To record everything again, delete it.
-const stampsFile = "final/course/generate/recordings.sum"
-
-// A recording is the saved output of a scene, which is a small demo program. The project's web application
-// does not start other programs, so it plays back recordings instead of running the scenes. Some scenes
-// are recorded with a deliberate (planted) bug in the code. A documentation page refers to a recording
-// with a cue, which is a Markdown comment that names a scene and a moment in that scene.
+// A recording is the saved output of a demo. The companion does not start other programs, so it plays back
+// recordings instead of running the demos. Some demos are recorded with a deliberate (planted) bug in the
+// code. A page refers to a recording with a cue, which is a Markdown comment that names a demo and a moment
+// in that demo.
+//
+// A demo must produce the same recording on every run, and must leave out details that change with unrelated
+// edits, such as line numbers. .ci/run checks this by recording the demos again.
 type recording struct {
 	file    string
+	chapter string
 	cue     string   // the file and line of the first cue that needs the recording
 	command []string // the arguments for "go run"
 	bug     string   // the ID of the planted bug, if there is one
-	inputs  []byte   // a checksum of the chapter's source code, followed by the bug's definition
 }
 
-// updateRecordings reruns each demo scene whose [recording] is out of date, and saves the new output.
-func updateRecordings() error {
-	all, err := neededRecordings()
+// updateRecordings makes the recordings that are missing, and removes those that no page needs. It records
+// a demo again only if the demo belongs to one of the given chapters.
+func updateRecordings(chapters []string) error {
+	needed, err := neededRecordings()
 	if err != nil {
 		return err
 	}
-	stamps, _ := os.ReadFile(stampsFile) // without the file, every recording is out of date
-	stale := slices.DeleteFunc(slices.Clone(all), func(r recording) bool { return bytes.Contains(stamps, r.stamp()) })
-	if len(stale) > 0 {
-		fmt.Printf("The pages are done. Recordings to bring up to date: %d. This can take a few minutes.\n", len(stale))
-	}
-	if err := recordAll(stale); err != nil {
-		return err
+	for _, chapter := range chapters {
+		if !slices.ContainsFunc(needed, func(r recording) bool { return r.chapter == chapter }) {
+			return fmt.Errorf("%q has no recordings: name a chapter's folder, such as ch06-storage", chapter)
+		}
 	}
 
-	stamps = nil
-	for _, r := range all {
-		stamps = append(stamps, r.stamp()...)
+	saved, _ := fs.Glob(os.DirFS("."), walk.RecordingFile("ch*", "*")) // the pattern is well-formed
+	for _, file := range saved {
+		if slices.ContainsFunc(needed, func(r recording) bool { return r.file == file }) {
+			continue
+		}
+		if err := os.Remove(file); err != nil {
+			return err
+		}
+		fmt.Println("removed", file)
 	}
-	return write(output{stampsFile: stamps})
+
+	return recordAll(slices.DeleteFunc(needed, func(r recording) bool {
+		return slices.Contains(saved, r.file) && !slices.Contains(chapters, r.chapter)
+	}))
 }
 
 // recordAll makes the recordings concurrently, and returns the errors of all that failed.
-func recordAll(stale []recording) error {
-	errs := make([]error, len(stale))
+func recordAll(all []recording) error {
+	errs := make([]error, len(all))
 	var workers errgroup.Group
 	workers.SetLimit(runtime.NumCPU())
-	for i, r := range stale {
+	for i, r := range all {
 		workers.Go(func() error {
 			if err := r.record(); err != nil {
 				errs[i] = fmt.Errorf("%s: go run %s: %w", r.cue, strings.Join(r.command, " "), err)
@@ -83,30 +86,18 @@ func neededRecordings() ([]recording, error) {
 	if err != nil {
 		return nil, err
 	}
-	bugs, err := bugDefinitions()
-	if err != nil {
-		return nil, err
-	}
 
 	var all []recording
-	sources := map[string][]byte{}
 	for _, w := range walks {
 		for _, cue := range w.Cues {
-			if sources[cue.Chapter] == nil {
-				sources[cue.Chapter], err = sourceSum(cue.Chapter)
-				if err != nil {
-					return nil, err
-				}
-			}
-
 			r := recording{
-				file:   walk.RecordingFile(cue.Chapter, cmp.Or(cue.Bug, cue.Script)),
-				cue:    fmt.Sprintf("%s:%d", w.File(), cue.Line),
-				bug:    cue.Bug,
-				inputs: slices.Concat(sources[cue.Chapter], bugs[cue.Bug]),
+				file:    walk.RecordingFile(cue.Chapter, cmp.Or(cue.Bug, cue.Script)),
+				chapter: cue.Chapter,
+				cue:     fmt.Sprintf("%s:%d", w.File(), cue.Line),
+				bug:     cue.Bug,
 			}
 
-			// The companion web app runs chapter 2's scripts itself, unless they need a planted bug.
+			// The companion runs chapter 2's scripts itself, unless they need a planted bug.
 			playedLive := cue.Paragraph > 0 && cue.Bug == ""
 			listed := slices.ContainsFunc(all, func(other recording) bool { return other.file == r.file })
 			if playedLive || listed {
@@ -127,11 +118,11 @@ func neededRecordings() ([]recording, error) {
 func commandOf(cue walk.Cue) ([]string, error) {
 	command := []string{"./" + cue.Chapter, cue.Script, "-frames"}
 	if cue.Paragraph > 0 {
-		scene, err := scenario.SceneOf(cue.Script, cue.Paragraph)
+		demo, err := scenario.SceneOf(cue.Script, cue.Paragraph)
 		if err != nil {
 			return nil, err
 		}
-		command = []string{"./" + cue.Chapter, "record", scene.Name}
+		command = []string{"./" + cue.Chapter, "record", demo.Name}
 	}
 	if cue.Bug != "" {
 		command = append([]string{"./labs", "without", cue.Bug}, command...)
@@ -139,60 +130,16 @@ func commandOf(cue walk.Cue) ([]string, error) {
 	return command, nil
 }
 
-// bugDefinitions reads the deliberate (planted) bugs in labs/bugs. It returns a map from each bug's ID to
-// a description of the source edit that introduces the bug.
-func bugDefinitions() (map[string][]byte, error) {
-	definitions := map[string][]byte{}
-	files, _ := fs.Glob(os.DirFS("."), "labs/bugs/*.json") // the pattern is well-formed
-	for _, file := range files {
-		text, err := os.ReadFile(file)
-		if err != nil {
-			return nil, err
-		}
-		var bugs []struct{ ID, Package, File, Find, Replace string }
-		if err := json.Unmarshal(text, &bugs); err != nil {
-			return nil, fmt.Errorf("%s: %w", file, err)
-		}
-		for _, bug := range bugs {
-			definitions[bug.ID] = fmt.Appendf(nil, "%q", bug)
-		}
-	}
-	return definitions, nil
-}
-
-// listSources is a template for go list. For a package of this project, it prints the files that are
-// compiled or embedded, one per line.
-const listSources = `{{if and .Module .Module.Main}}{{range .GoFiles}}{{$.Dir}}/{{.}}
-{{end}}{{range .EmbedFiles}}{{$.Dir}}/{{.}}
-{{end}}{{end}}`
-
-// sourceSum returns a checksum of the code that a chapter's program is built from. Third-party modules
-// are represented only by go.mod, which pins their versions.
-func sourceSum(chapter string) ([]byte, error) {
-	list := exec.Command("go", "list", "-deps", "-f", listSources, "./"+chapter)
-	list.Env = append(os.Environ(), "GOOS=linux", "GOARCH=amd64") // so that every system gets the same sum
-	files, err := outputOf(list)
-	if err != nil {
-		return nil, fmt.Errorf("listing the files of %s: %w", chapter, err)
-	}
-
-	sum := sha256.New()
-	for file := range strings.Lines("go.mod\n" + string(files)) {
-		text, err := os.ReadFile(strings.TrimSpace(file))
-		if err != nil {
-			return nil, err
-		}
-		sum.Write(text)
-	}
-	return sum.Sum(nil), nil
-}
-
-// record runs the demo scene and saves its output.
+// record runs the demo and saves its output.
 func (r recording) record() error {
-	text, err := outputOf(exec.Command("go", append([]string{"run"}, r.command...)...))
+	var stderr strings.Builder
+	cmd := exec.Command("go", append([]string{"run"}, r.command...)...)
+	cmd.Stderr = &stderr
+	text, err := cmd.Output()
 	if err != nil {
-		return err
+		return fmt.Errorf("%w\n%s", err, &stderr)
 	}
+
 	var picture struct{ Failure string }
 	if err := json.Unmarshal(text, &picture); err != nil {
 		return err
@@ -201,23 +148,4 @@ func (r recording) record() error {
 		return errors.New(picture.Failure)
 	}
 	return write(output{r.file: text})
-}
-
-// stamp returns the line of [stampsFile] that matches the recording as it is on disk.
-func (r recording) stamp() []byte {
-	text, _ := os.ReadFile(r.file) // a missing file matches no stamp
-	sum := sha256.Sum256(fmt.Appendf(nil, "%q %s %s", r.command, r.inputs, text))
-	return fmt.Appendf(nil, "%s %x\n", r.file, sum[:6])
-}
-
-// outputOf runs cmd and returns its standard output. If the command fails, the returned error includes
-// what the command wrote to standard error.
-func outputOf(cmd *exec.Cmd) ([]byte, error) {
-	var stderr strings.Builder
-	cmd.Stderr = &stderr
-	out, err := cmd.Output()
-	if err != nil {
-		return nil, fmt.Errorf("%w\n%s", err, &stderr)
-	}
-	return out, nil
 }

@@ -7,43 +7,38 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A scene is a small demo program, and its recording is its saved output. The scene must run again only if its code
-// has changed, or if its recording is missing or was edited.
-//
-// The test edits a page so that it needs a recording of the scene "log". That scene prints a constant from a
-// package that it imports, and creates the file "ran" to show that it has run.
-func TestASceneIsRecordedOnlyWhenItIsOutOfDate(t *testing.T) {
-	const recorded = "ch02/book/recordings/log.json"
-	top := repository()
-	edit(top, "ch02/book/en/2.2.md", "Two.", "Two.\n\n<!-- cue: It grows. | log | grown -->")
+// The sample repository's lesson needs a recording of the demo "log". That demo prints a constant, which the test
+// changes to see whether the demo has been recorded again.
+func TestADemoIsRecordedAgainOnlyOnRequest(t *testing.T) {
+	const recorded, unused = "ch02/book/recordings/log.json", "ch02/book/recordings/unused.json"
 	t.Chdir(t.TempDir())
-	require.NoError(t, os.CopyFS(".", top))
+	require.NoError(t, os.CopyFS(".", repository()))
+	require.NoError(t, write(output{"go.mod": []byte("module m\ngo 1.26"), unused: []byte("{}")}))
 
-	changeAndRecord := func(files output) (ran bool) {
-		require.NoError(t, write(files))
-		require.NoError(t, updateRecordings())
-		return os.Remove("ran") == nil
+	demoPrints := func(json string) {
+		program := "package main\nimport \"os\"\nfunc main() { os.Stdout.WriteString(`" + json + "`) }"
+		require.NoError(t, write(output{"ch02/main.go": []byte(program)}))
 	}
-	picture := func(json string) []byte { return []byte("package log\nconst Picture = `" + json + "`") }
+	saved := func() string {
+		text, err := os.ReadFile(recorded)
+		require.NoError(t, err)
+		return string(text)
+	}
 
-	require.True(t, changeAndRecord(output{
-		"go.mod":              []byte("module m\ngo 1.26"),
-		"ch02/log/picture.go": picture(`{"n": 1}`),
-		"ch02/main.go": []byte(`package main
-			import ("os"; "m/ch02/log")
-			func main() { os.WriteFile("ran", nil, 0o644); os.Stdout.WriteString(log.Picture) }`),
-	}), "the first time")
-	require.False(t, changeAndRecord(nil), "nothing has changed")
-	require.False(t, changeAndRecord(output{"ch02/log/log_test.go": []byte("package log")}), "only a test has changed")
-	require.True(t, changeAndRecord(output{recorded: []byte("{}")}), "the recording was edited")
-	require.True(t, changeAndRecord(output{"ch02/log/picture.go": picture(`{"n": 2}`)}),
-		"an imported package has changed")
+	demoPrints(`{"n": 1}`)
+	require.NoError(t, updateRecordings(nil))
+	require.Equal(t, `{"n": 1}`, saved(), "a missing recording is made")
+	require.NoFileExists(t, unused)
 
-	// A scene that fails does not replace its recording.
-	// The error names the first page that needs it, which is the chapter's README.
-	require.NoError(t, write(output{"ch02/log/picture.go": picture(`{"failure": "no leader"}`)}))
-	require.ErrorContains(t, updateRecordings(), "ch02/README.md:9: go run ./ch02 log -frames: no leader")
-	text, err := os.ReadFile(recorded)
-	require.NoError(t, err)
-	require.Equal(t, `{"n": 2}`, string(text))
+	demoPrints(`{"n": 2}`)
+	require.NoError(t, updateRecordings(nil))
+	require.Equal(t, `{"n": 1}`, saved(), "an existing recording is kept")
+	require.NoError(t, updateRecordings([]string{"ch02"}))
+	require.Equal(t, `{"n": 2}`, saved(), "the chapter was named")
+	require.ErrorContains(t, updateRecordings([]string{"ch2"}), `"ch2" has no recordings`)
+
+	// A demo that fails does not replace its recording, and the error names the page that needs it.
+	demoPrints(`{"failure": "no leader"}`)
+	require.ErrorContains(t, updateRecordings([]string{"ch02"}), "ch02/README.md:9: go run ./ch02 log -frames: no leader")
+	require.Equal(t, `{"n": 2}`, saved())
 }
