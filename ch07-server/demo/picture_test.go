@@ -2,7 +2,6 @@ package demo
 
 import (
 	"encoding/json"
-	"fmt"
 	"os"
 	"regexp"
 	"strings"
@@ -40,7 +39,7 @@ func TestTheWaterfallHasThePrintedHops(t *testing.T) {
 	// loop.
 	require.Equal(t, "call call node loop disk loop apply apply apply call", strings.Join(rows, " "))
 	require.Len(t, regexp.MustCompile(`\.go:\d+`).FindAllString(printed, -1), len(w.Hops))
-	require.Contains(t, printed, fmt.Sprintf("%s:%d  %s", w.Code.File, w.Code.Line, w.Code.Function))
+	require.Regexp(t, w.Code.File+`:\d+  `+regexp.QuoteMeta(w.Code.Function), printed)
 }
 
 // The compaction scene prints a line and draws a frame for each entry. The two must agree on the entry's index,

@@ -2,12 +2,15 @@ package companion
 
 import (
 	"encoding/json"
+	"fmt"
 	"io/fs"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/ch01-intro/support/trace/trail"
 	"insideetcd/final/course/walk"
 )
 
@@ -40,6 +43,26 @@ func TestAPlantedBugChangesThePicture(t *testing.T) {
 				require.NotEqual(t, withRule, withBug, "%s:%d", w.File(), cue.Line)
 			}
 		}
+	}
+}
+
+// The drawing of a request links each step to the line that reports it. The link names a function and a step.
+func TestEachRecordedHopHasAnAnchorInItsFile(t *testing.T) {
+	project := thisProject()
+	text, err := fs.ReadFile(project, walk.RecordingFile("ch08-client", "trace-put"))
+	require.NoError(t, err)
+	var picture struct {
+		Steps []struct{ State trail.Waterfall }
+	}
+	require.NoError(t, json.Unmarshal(text, &picture))
+	require.NotEmpty(t, picture.Steps)
+
+	pages := New(Options{Project: project})
+	for _, frame := range picture.Steps {
+		w := frame.State
+		symbol := strings.NewReplacer("(*", "", ")", "").Replace(w.Code.Function)
+		anchor := fmt.Sprintf(`id="%s-%s"`, symbol, w.Hops[w.At].Step)
+		require.Equal(t, 1, strings.Count(visit(pages, "/en/"+w.Code.File).Body.String(), anchor), anchor)
 	}
 }
 

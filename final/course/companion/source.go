@@ -37,6 +37,7 @@ type codeLine struct {
 	Gap    bool   // whether the line is the first in a run of lines that are folded away; see walk.Gap
 	Change string // "cut" or "added" if a planted bug changes the line
 	Hop    string // if the line reports a step of a request to a trace, a description of that step
+	HopID  string // an anchor for that step which does not depend on line numbers, such as "kvServer.Put-checked"
 	Walks  []link // the walks that discuss the declaration on this line
 	Notes  []note
 }
@@ -101,6 +102,11 @@ func (c *companion) sourceFile(p *page, file, source string) code {
 			// The value of a hop.Step constant is its name in lower case, with a hyphen before "up".
 			step := hop.Step(strings.ToLower(strings.Replace(m[1], "Up", "-up", 1)))
 			whole.Lines[i].Hop = trail.Meaning(step).In(p.In)
+			for symbol, d := range declared {
+				if d.Contains(line.N) {
+					whole.Lines[i].HopID = symbol + "-" + string(step)
+				}
+			}
 		}
 	}
 	return whole
@@ -108,7 +114,7 @@ func (c *companion) sourceFile(p *page, file, source string) code {
 
 // reportsHop matches a line of code that adds a step to a request's trace. It captures the name of the
 // step's hop.Step constant.
-var reportsHop = regexp.MustCompile(`At\w*\(.*\bhop\.([A-Z]\w+)`)
+var reportsHop = regexp.MustCompile(`At\w*\(.*?\bhop\.([A-Z]\w+)`)
 
 // goBlock matches a block of Go code in rendered Markdown. It captures the opening tag and the escaped code.
 var goBlock = regexp.MustCompile(`(<code class="language-go">)([^<]*)`)

@@ -36,10 +36,10 @@ type Box struct {
 	code *code
 }
 
+// code has no line number, because editing a comment would then change the recorded frames.
 type code struct {
 	Function string `json:"function"`
 	File     string `json:"file"`
-	Line     int    `json:"line"`
 }
 
 // requestID is the placeholder that diagrams show instead of a request's real ID.
@@ -57,7 +57,7 @@ func WaterfallOf(request string, hops []hop.Hop) Waterfall {
 			continue
 		}
 
-		drawn := Box{Row: rowOf(h), Step: h.Step, code: &code{Function: h.Function, File: h.File, Line: h.Line}}
+		drawn := Box{Row: rowOf(h), Step: h.Step, code: &code{Function: h.Function, File: h.File}}
 		switch h.Step {
 		case hop.Proposed, hop.Applied:
 			drawn.Value = requestID

@@ -38,7 +38,7 @@ import * as Server from "../server.js";
  * @property {Hop[]} hops All hops, including those that have not happened yet.
  * @property {number} at The last hop that has happened.
  * @property {number} [term]
- * @property {{function: string, file: string, line: number}} [code] Where that hop happens.
+ * @property {{function: string, file: string}} [code] Where that hop happens.
  * @property {string} [response]
  *
  * @typedef {object} Hop
@@ -361,7 +361,7 @@ function HopBox({ i, marked, state: { request, hops, at }, view, say }) {
 }
 
 // Caption shows the response, or else a link to the code of the current hop.
-function Caption({ state: { code, response }, view, say }) {
+function Caption({ state: { code, response, hops, at }, view, say }) {
   if (!response && !(code && view.wide)) return null;
 
   const { left, width, bottom } = view;
@@ -370,12 +370,13 @@ function Caption({ state: { code, response }, view, say }) {
     <${Part} y=${y} name=${say(code ? "code" : "response")} rule=${bottom} width=${width} />
     ${response
       ? html`<text x=${left} y=${y} class="mono">${fit(response, width - left - 30)}</text>`
-      : html`<${CodeLink} code=${code} y=${y} view=${view} />`}
+      : html`<${CodeLink} code=${code} step=${hops[at].step} y=${y} view=${view} />`}
   `;
 }
 
-function CodeLink({ code, y, view: { left, width } }) {
-  const href = Server.linkTo(`${Server.top}${code.file}#L${code.line}`);
+function CodeLink({ code, step, y, view: { left, width } }) {
+  const symbol = code.function.replace(/[(*)]/g, "");
+  const href = Server.linkTo(`${Server.top}${code.file}#${symbol}-${step}`);
   const fileFits = width - left > 8 * (code.function + code.file).length + 16;
   return html`
     <a href=${href}>
