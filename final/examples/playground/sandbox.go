@@ -76,6 +76,7 @@ func (c *Cluster) start(peer, cluster string) error {
 	cfg.Name = name
 	cfg.Dir = filepath.Join(c.dir, name)
 	cfg.InitialCluster = cluster
+	cfg.EnableV2 = true
 	cfg.TickMs, cfg.ElectionMs = 50, 500 // so that a new leader is elected within a second
 	cfg.Logger = slog.New(slog.DiscardHandler)
 
