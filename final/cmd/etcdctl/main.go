@@ -83,7 +83,7 @@ func (c *ctl) rootCommand() *cobra.Command {
 	cobra.EnablePrefixMatching = true // as in etcdctl 3.4, "mem list" means "member list"
 	root := &cobra.Command{
 		Use:               "etcdctl",
-		Short:             "Read and write keys, and manage an etcd cluster, through the v3 API",
+		Short:             "Use and manage an etcd cluster through the v3 API (for the v2 API, set ETCDCTL_API=2)",
 		PersistentPreRunE: c.prepare,
 		SuggestFor:        []string{"etcdctl"},
 	}
