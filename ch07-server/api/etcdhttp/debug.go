@@ -126,7 +126,7 @@ const InsidePath = "/debug/inside/"
 func Inside(isRoot func(*http.Request) bool, h http.Handler) http.Handler {
 	return OnlyGET(func(w http.ResponseWriter, r *http.Request) {
 		switch {
-		case !isLocal(r):
+		case !isLocal(r) || isFromWebPage(r):
 			http.Error(w, "only programs on this machine may look inside", http.StatusForbidden)
 		case !isRoot(r):
 			http.Error(w, "Authentication is on: only root may look inside.", http.StatusUnauthorized)
@@ -136,14 +136,8 @@ func Inside(isRoot func(*http.Request) bool, h http.Handler) http.Handler {
 	})
 }
 
-// isLocal reports whether r comes from this machine and was not made by a web page. A page's requests
-// usually have an Origin header, but a browser omits it when the page loads an image. isLocal
-// therefore also checks Sec-Fetch-Site, which is "none" only if the user entered the address.
+// isLocal reports whether r comes from this machine.
 func isLocal(r *http.Request) bool {
 	host, _, err := net.SplitHostPort(r.RemoteAddr)
-	if err != nil || !net.ParseIP(host).IsLoopback() {
-		return false
-	}
-	site := r.Header.Get("Sec-Fetch-Site")
-	return r.Header.Get("Origin") == "" && (site == "" || site == "none")
+	return err == nil && net.ParseIP(host).IsLoopback()
 }

@@ -41,20 +41,28 @@ func Hosts(lg *slog.Logger, allowed []string, h http.Handler) http.Handler {
 
 // NoWebPages wraps h so that web pages from other sites cannot use it. Listening only on loopback
 // is not enough, because the user's browser runs on this machine too. A page can send a POST to any
-// address (cross-site request forgery). With DNS rebinding it can send any kind of request, but the
-// Host header then holds the page's host name, so only IP addresses and localhost are accepted.
+// address (cross-site request forgery), and can learn whether a v2 key exists by embedding its URL.
+// With DNS rebinding it can send any kind of request, but the Host header then holds the page's host
+// name, so only IP addresses and localhost are accepted.
 func NoWebPages(lg *slog.Logger, h http.Handler) http.Handler {
-	var origins http.CrossOriginProtection
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch host := hostName(r.Host); {
 		case host != "localhost" && net.ParseIP(host) == nil:
 			deny(lg, w, r, http.StatusMisdirectedRequest, "Address this server by its IP address, or as localhost.")
-		case origins.Check(r) != nil:
+		case isFromWebPage(r):
 			deny(lg, w, r, http.StatusForbidden, "This server does not accept requests from web pages on other sites.")
 		default:
 			h.ServeHTTP(w, r)
 		}
 	})
+}
+
+// isFromWebPage reports whether r was made by a web page. A page's requests usually have an Origin
+// header, but a browser omits it when the page loads an image. isFromWebPage therefore also checks
+// Sec-Fetch-Site, which is "none" only if the user entered the address.
+func isFromWebPage(r *http.Request) bool {
+	site := r.Header.Get("Sec-Fetch-Site")
+	return r.Header.Get("Origin") != "" || site != "" && site != "none"
 }
 
 var denied = promauto.NewCounterVec(prometheus.CounterOpts{

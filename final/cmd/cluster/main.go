@@ -359,7 +359,7 @@ func memberCommand(o options, program, dir string, number int) ([]string, error)
 	case o.node != "":
 		return []string{program, "node", o.node}, nil
 	case use == "":
-		return []string{program, "member", "--emulated-etcd-version=" + emulatedVersion}, nil
+		return []string{program, "member", "--enable-v2", "--emulated-etcd-version=" + emulatedVersion}, nil
 	case use == useBook:
 		return bookCommand(program, filepath.Join(dir, fmt.Sprintf("m%d.counters", number)))
 	case use != useLatest:

@@ -253,6 +253,42 @@ func TestAWebPageCanDoNothingToTheCluster(t *testing.T) {
 	c.quit()
 }
 
+// The members serve the v2 API to programs, but not to the pages of other sites. A form can write without asking
+// first, because v2 accepts a plain POST. Even a read whose response the browser hides must be refused, because a
+// page can tell whether an embedded URL has loaded, and thus whether a key exists.
+func TestAWebPageCanNeitherReadNorWriteThroughV2(t *testing.T) {
+	t.Parallel()
+	c := start(t, t.TempDir(), "-n", "1")
+	defer c.quit()
+	keys := "http://" + c.endpoint() + "/v2/keys"
+	code, _ := call(t, keys+"/dir?value=secret", "a body makes this a POST")
+	require.Equal(t, http.StatusCreated, code)
+	_, before := call(t, keys+"?recursive=true", "")
+	require.Contains(t, before, "secret")
+
+	for _, attack := range []struct{ name, method, header, value string }{
+		{"a form", "POST", "Origin", "http://evil.example"},
+		{"a form on another port", "POST", "Sec-Fetch-Site", "same-site"},
+		{"a script's read", "GET", "Origin", "http://evil.example"},
+		{"an embedded URL", "GET", "Sec-Fetch-Site", "cross-site"},
+		{"the preflight of a PUT or DELETE", "OPTIONS", "Origin", "http://evil.example"},
+		{"a read after DNS rebinding", "GET", "Host", "rebound.example"},
+		{"a write after DNS rebinding", "PUT", "Host", "rebound.example"},
+	} {
+		request, err := http.NewRequest(attack.method, keys+"/"+attack.method+"?value=evil", nil)
+		require.NoError(t, err)
+		request.Header.Set(attack.header, attack.value)
+		request.Host = request.Header.Get("Host") // package http ignores a Host in the Header
+		response, err := http.DefaultClient.Do(request)
+		require.NoError(t, err)
+		response.Body.Close()
+		assert.Contains(t, []int{http.StatusForbidden, http.StatusMisdirectedRequest}, response.StatusCode, attack.name)
+	}
+
+	_, after := call(t, keys+"?recursive=true", "")
+	require.Equal(t, before, after)
+}
+
 // The data directories contain the peer URLs, so a restarted cluster must use the same ports. The first start
 // picks free ports, and the second must keep them despite -port 2379. A start with a different number of members
 // is refused.
