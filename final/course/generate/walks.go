@@ -168,7 +168,7 @@ var (
 // from the parsed page, so even the hand-written parts come out in a standard layout, much as source code
 // does with gofmt.
 func page(w walk.Walk, navigation string, parts []string) []byte {
-	text := strings.Join(slices.Concat([]string{navigation, "# " + w.Title}, parts, []string{navigation}), "\n\n")
+	text := strings.Join(slices.Concat([]string{navigation, "# " + w.Title, w.Layer}, parts, []string{navigation}), "\n\n")
 
 	cues := w.Cues
 	text = walk.CueComment.ReplaceAllStringFunc(text, func(comment string) string {

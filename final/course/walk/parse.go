@@ -90,6 +90,10 @@ func WithoutGenerated(page string) string {
 func (r *reader) title(s *Section) {
 	r.walk.Title, s.Heading = s.Heading, ""
 	if r.walk.IsLesson() {
+		if end := strings.LastIndex(s.Text.Markdown, "\n\n"); end >= 0 {
+			r.walk.Layer = s.Text.Markdown[:end]
+			s.Text = Text{Markdown: s.Text.Markdown[end:], Line: s.Text.LineAt(end)}.trim()
+		}
 		return
 	}
 

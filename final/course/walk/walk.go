@@ -19,9 +19,10 @@
 //	## How this project differs from etcd          is shown folded
 //	## Think                                       numbered questions, each followed by its answer in <details>
 //
-// A lesson is a chapter's README. Its introduction says only how long it takes. It tells one story from
-// start to finish, so its sections may have any headings. Instead of stops, it shows code with a comment
-// of this form, which the Chinese version shortens to <!-- excerpt -->:
+// A lesson is a chapter's README. It begins with a table of the chapter's packages and commands, which only
+// a code host shows, and a paragraph that says how long it takes. It tells one story from start to finish,
+// so its sections may have any headings. Instead of stops, it shows code with a comment of this form, which
+// the Chinese version shortens to <!-- excerpt -->:
 //
 //	<!-- excerpt: paper/log.go Server.commit | first text … last text | first text … last text -->
 //
@@ -65,6 +66,7 @@ type Walk struct {
 	ID        string // such as "2.2", "3.1.5a" or "6.2.1-btree"; for a lesson, the chapter's number
 	In        lang.Language
 	Title     string    // the whole heading, such as "2.2 Log replication"
+	Layer     string    // what a lesson says about its folder before the story begins; not part of any section
 	Sections  []Section // the first is the introduction
 	Questions []string  // the questions listed in a walk's introduction
 	Answers   int       // number of answered questions in a walk's last section

@@ -10,6 +10,9 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/final/course/walk"
 )
 
 // ofTheCourse matches the packages that explain etcd. All other packages of a chapter implement etcd.
@@ -61,4 +64,27 @@ func TestTheLayoutCheckCanFail(t *testing.T) {
 		{ImportPath: "insideetcd/ch05-x/wal", Imports: []string{"insideetcd/ch05-x/sim/simdisk"}},
 		{ImportPath: "insideetcd/ch05-x/snap", TestImports: []string{"insideetcd/ch05-x/sim/simdisk"}},
 	}))
+}
+
+// A chapter's README begins with a table of its layer. The table, or the line below it, has to name every folder
+// of the chapter. Neither is part of the lesson that the web pages show.
+func TestAChapterListsItsFolders(t *testing.T) {
+	for _, l := range lang.All {
+		pages, err := walk.Read(os.DirFS("."), l)
+		require.NoError(t, err)
+		for _, page := range pages {
+			if !page.IsLesson() || !strings.HasPrefix(page.Chapter, "ch") {
+				continue
+			}
+			assert.NotContains(t, page.Sections[0].Text.Markdown, "\n", page.File())
+
+			entries, err := os.ReadDir(page.Chapter)
+			require.NoError(t, err)
+			for _, entry := range entries {
+				if entry.IsDir() {
+					assert.Regexp(t, "[[`]"+entry.Name()+"[]/]", page.Layer, page.File())
+				}
+			}
+		}
+	}
 }
