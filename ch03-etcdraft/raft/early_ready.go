@@ -23,7 +23,7 @@ import (
 //
 // A vote request counts as a promise, because it describes the candidate's log. If the candidate
 // crashed and lost the end of that log, it might still count votes that were granted on the strength
-// of the lost entries. (etcd 3.6 sends vote requests without waiting for the disk.)
+// of the lost entries. etcd's server also saves before it sends a vote request.
 func isPromise(m pb.Message) bool {
 	return m.Type == pb.MsgAppResp || m.Type == pb.MsgVote ||
 		m.Type == pb.MsgVoteResp || m.Type == pb.MsgPreVoteResp
