@@ -18,8 +18,8 @@
 // tested, because a mask that hid too much (a revision, for example) could hide a bug.
 //
 // Where this project differs from etcd on purpose, the step is marked with "differs: ID", and
-// DIFFERS.md gives the reason under that ID. A marked step is required to differ, so the list of
-// differences cannot go out of date.
+// DIFFERS.md gives the reason under that ID. A marked step is required to differ, so a difference
+// that disappears is noticed.
 //
 // Start reading with scenario.go, which parses a script, and matrix.go, which runs it in each
 // combination. Then server.go starts a server and execute.go runs the steps, with help from grpc.go
