@@ -33,6 +33,6 @@
 // Start with bucket.go, which lists what the file contains, and backend.go, which defines the
 // interface and schedules commits. Writing is in batchtx.go, and reading in buffer.go and readtx.go.
 // Then defrag.go and defrag_file.go shrink the file while it is in use, snapshot.go streams or
-// hashes it, and file.go opens it. The remaining files can be skipped. They decide which files to
-// reject (limit_damage.go, limit_version.go and pages.go), or contain optimizations and metrics.
+// hashes it, and file.go opens it. The remaining files decide which files to reject
+// (limit_damage.go, limit_version.go and pages.go), or contain optimizations and metrics.
 package backend

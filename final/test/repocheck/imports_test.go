@@ -91,10 +91,10 @@ func TestTheLabsProgramLinksNoServer(t *testing.T) {
 }
 
 // notOfTheServer matches the packages that exist only to teach or to test.
-var notOfTheServer = regexp.MustCompile(`^` + module + `/(.*/)?(support|book|demo|sim)(/|$)`)
+var notOfTheServer = regexp.MustCompile(
+	`^` + module + `/(.*/)?(support|book|demo|sim|model|paper|raftexample|course|test)(/|$)`)
 
-// The server must not link the packages that exist only to teach or to test, even indirectly. They are in folders
-// named support, book, demo and sim.
+// The server must not link the packages that exist only to teach or to test, even indirectly.
 func TestTheServerLinksNoCourseCode(t *testing.T) {
 	for _, system := range []string{"linux", "darwin", "windows"} {
 		list := exec.Command("go", "list", "-deps", "-f", `{{.ImportPath}} {{join .Imports " "}}`, "./final/cmd/etcd")
@@ -169,7 +169,7 @@ func violation(importer, imported string, library bool) []string {
 	case from == "ch06" && to != "ch01":
 		return broken("the storage is independent of raft: ch06 uses ch01 only")
 	case library && to == "ch03" && !allowedOfRaft(from, imported):
-		return broken("libraries of ch04 and ch05 use raft's messages only")
+		return broken("of ch03, libraries of ch05 use only raftpb, and those of ch04 also raft")
 	}
 	return nil
 }
@@ -230,13 +230,13 @@ func TestTheImportRuleCanFail(t *testing.T) {
 		{"the log uses raft's messages", goPackage{ImportPath: "insideetcd/ch05-wal-snap/wal",
 			Imports: []string{"insideetcd/ch03-etcdraft/raftpb"}}, ""},
 		{"the log uses raft", goPackage{ImportPath: "insideetcd/ch05-wal-snap/wal",
-			Imports: []string{"insideetcd/ch03-etcdraft/raft"}}, "raft's messages only"},
+			Imports: []string{"insideetcd/ch03-etcdraft/raft"}}, "only raftpb"},
 		{"a command of ch05 uses raft", goPackage{ImportPath: "insideetcd/ch05-wal-snap/cmd/raftexample", Name: "main",
 			Imports: []string{"insideetcd/ch03-etcdraft/raft"}}, ""},
 		{"the transport uses raft's small types", goPackage{ImportPath: "insideetcd/ch04-rafthttp/rafthttp",
 			Imports: []string{"insideetcd/ch03-etcdraft/raft"}}, ""},
 		{"the transport uses raft's tracker", goPackage{ImportPath: "insideetcd/ch04-rafthttp/rafthttp",
-			Imports: []string{"insideetcd/ch03-etcdraft/tracker"}}, "raft's messages only"},
+			Imports: []string{"insideetcd/ch03-etcdraft/tracker"}}, "only raftpb"},
 	} {
 		got := violations([]goPackage{c.importer})
 		if c.want == "" {

@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// ofTheCourse matches the packages that explain etcd. All other packages of a chapter implement etcd.
+// ofTheCourse matches a chapter's program, demos, simulations and tools. Its other packages may not import them.
 var ofTheCourse = regexp.MustCompile(`^` + module + `/ch[^/]*($|/(book|demo|sim|cmd)(/|$))`)
 
 // toolsOfChapters matches the only programs that a chapter may have apart from its main one. Any other
@@ -40,7 +40,7 @@ func misplaced(packages []goPackage) (lines []string) {
 		}
 		for _, imported := range p.Imports {
 			if ofTheCourse.MatchString(imported) && !ofTheCourse.MatchString(p.ImportPath) {
-				lines = append(lines, p.ImportPath+" is part of etcd, and imports "+imported+" of the course")
+				lines = append(lines, p.ImportPath+" is a library, and imports "+imported+" of the course")
 			}
 		}
 	}
@@ -49,11 +49,11 @@ func misplaced(packages []goPackage) (lines []string) {
 
 // The layout check must report two mistakes. One is a second program in a chapter, apart from the tools dumplogs
 // and raftexample. A demonstration should instead be a subcommand (a scene) of the first program. The other is a
-// package that implements etcd, such as wal, and imports teaching code outside its tests.
+// library, such as wal, that imports teaching code outside its tests.
 func TestTheLayoutCheckCanFail(t *testing.T) {
 	require.Equal(t, []string{
 		"insideetcd/ch05-x/cmd/show is a second program of its chapter: make it a scene",
-		"insideetcd/ch05-x/wal is part of etcd, and imports insideetcd/ch05-x/sim/simdisk of the course",
+		"insideetcd/ch05-x/wal is a library, and imports insideetcd/ch05-x/sim/simdisk of the course",
 	}, misplaced([]goPackage{
 		{ImportPath: "insideetcd/ch05-x", Name: "main", Imports: []string{"insideetcd/ch05-x/demo"}},
 		{ImportPath: "insideetcd/ch05-x/cmd/dumplogs", Name: "main"},
