@@ -7,7 +7,7 @@ package main
 
 import (
 	"insideetcd/ch01-intro/demo"
-	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch01-intro/support/play"
 )
 
 func main() { scene.Main(demo.Tour, demo.Scenes...) }

@@ -5,7 +5,7 @@
 package main
 
 import (
-	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch01-intro/support/play"
 	"insideetcd/ch07-server/demo"
 )
 

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch01-intro/support/play"
 )
 
 // checkGo returns a finding that shows the Go version. The check cannot fail, because a toolchain that

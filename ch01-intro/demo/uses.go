@@ -7,7 +7,7 @@ import (
 	"insideetcd/ch01-intro/demo/board"
 	"insideetcd/ch01-intro/model"
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch01-intro/support/play"
 )
 
 var (

@@ -11,7 +11,7 @@ import (
 	"insideetcd/ch01-intro/model"
 	v2 "insideetcd/ch01-intro/model/v2"
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch01-intro/support/play"
 )
 
 var (

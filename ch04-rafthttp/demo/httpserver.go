@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch01-intro/support/play"
 )
 
 // httpServerScene demonstrates the features of http.Server that chapter 4 relies on, in four steps (book §4.1.1):

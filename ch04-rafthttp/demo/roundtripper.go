@@ -13,7 +13,7 @@ import (
 	"sync/atomic"
 
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch01-intro/support/play"
 )
 
 // roundTripperScene demonstrates the features of http.Transport that chapter 4 relies on, in four steps (book

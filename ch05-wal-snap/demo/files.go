@@ -4,7 +4,7 @@ import (
 	"path"
 
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch01-intro/support/play"
 	"insideetcd/ch05-wal-snap/snap"
 )
 

@@ -4,7 +4,7 @@ import (
 	"path/filepath"
 
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch01-intro/support/play"
 	"insideetcd/ch03-etcdraft/raftpb"
 	"insideetcd/ch05-wal-snap/sim/simdisk"
 	"insideetcd/ch05-wal-snap/wal"

@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch01-intro/support/play"
 	"insideetcd/ch06-storage/v2store"
 )
 

@@ -6,7 +6,7 @@ import (
 	"insideetcd/ch01-intro/api/authpb"
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch01-intro/support/play"
 	"insideetcd/ch07-server/apply"
 	"insideetcd/ch07-server/auth"
 )

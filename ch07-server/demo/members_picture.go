@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch01-intro/support/play"
 )
 
 // observeMembers returns the members as the leader m sees them, both in its RaftCluster and in Raft.

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch01-intro/support/play"
 	"insideetcd/ch07-server/etcdserver/servertest"
 	"insideetcd/ch07-server/membership"
 )

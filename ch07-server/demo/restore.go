@@ -7,7 +7,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch01-intro/support/play"
 	"insideetcd/ch06-storage/backend"
 	"insideetcd/ch06-storage/interval"
 	"insideetcd/ch06-storage/mvcc"

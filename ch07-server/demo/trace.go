@@ -6,7 +6,7 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch01-intro/hop"
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch01-intro/support/play"
 	"insideetcd/ch01-intro/support/trace/trail"
 	"insideetcd/ch06-storage/interval"
 	"insideetcd/ch06-storage/lease"

@@ -16,7 +16,7 @@ import (
 	"insideetcd/ch01-intro/api/mvccpb"
 	"insideetcd/ch01-intro/hop"
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch01-intro/support/play"
 	"insideetcd/ch07-server/auth"
 	"insideetcd/ch07-server/etcdserver/servertest"
 	"insideetcd/ch08-client/clientv3"

@@ -5,7 +5,7 @@ import (
 
 	"insideetcd/ch01-intro/demo/board"
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch01-intro/support/play"
 )
 
 // A partition is the state of a frame of the "cutoff" scene, which partition.js draws.

@@ -16,7 +16,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch01-intro/support/play"
 	"insideetcd/ch08-client/demo/tinykv"
 	pb "insideetcd/ch08-client/demo/tinykvpb"
 )

@@ -8,7 +8,7 @@ import (
 
 	"insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch01-intro/support/play"
 	pb "insideetcd/ch08-client/demo/tinykvpb"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch01-intro/support/play"
 	"insideetcd/ch01-intro/support/trace/trail"
 	"insideetcd/ch07-server/etcdserver"
 	"insideetcd/ch08-client/clientv3"

@@ -25,7 +25,7 @@ import (
 	"time"
 
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch01-intro/support/play"
 	"insideetcd/ch01-intro/support/trace"
 	"insideetcd/ch02-raft/sim"
 )

@@ -11,7 +11,7 @@ import (
 	"unicode"
 
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch01-intro/support/play"
 	"insideetcd/final/course/walk"
 )
 

@@ -4,7 +4,7 @@ package demo
 
 import (
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch01-intro/support/play"
 	"insideetcd/ch02-raft/demo/scenario"
 	"insideetcd/ch02-raft/sim"
 	"insideetcd/ch02-raft/sim/paperengine"

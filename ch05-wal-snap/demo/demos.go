@@ -8,7 +8,7 @@ package demo
 
 import (
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch01-intro/support/play"
 	"insideetcd/ch02-raft/sim"
 	"insideetcd/ch02-raft/sim/simcmd"
 	"insideetcd/ch03-etcdraft/sim/raftengine"

@@ -10,7 +10,7 @@ package demo
 
 import (
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch01-intro/support/play"
 )
 
 // Scenes lists the chapter's demonstrations. The pages in ch08-client/book explain them.

@@ -12,7 +12,7 @@ import (
 	"errors"
 
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch01-intro/support/play"
 	"insideetcd/ch02-raft/sim"
 	"insideetcd/ch02-raft/sim/paperengine"
 	"insideetcd/ch02-raft/sim/simcmd"

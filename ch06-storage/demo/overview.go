@@ -2,7 +2,7 @@ package demo
 
 import (
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch01-intro/support/play"
 )
 
 // Tour is the chapter's guided tour. It shows how the v3 store keeps the history of its keys, how it

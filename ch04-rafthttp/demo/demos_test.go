@@ -7,7 +7,7 @@ import (
 	"go.uber.org/goleak"
 
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch01-intro/support/play"
 )
 
 // Each step of these scenes checks the claim that it prints. All checks must pass, and no goroutine may

@@ -10,7 +10,7 @@ import (
 	"os"
 
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch01-intro/support/play"
 )
 
 // Scenes lists the chapter's scenes (runnable demos). The guided code walks in the book directory

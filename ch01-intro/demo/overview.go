@@ -2,7 +2,7 @@ package demo
 
 import (
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch01-intro/support/play"
 )
 
 // Tour shows what etcd is used for, and then the data model that makes those uses possible.

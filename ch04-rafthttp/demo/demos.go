@@ -12,7 +12,7 @@ package demo
 
 import (
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch01-intro/support/play"
 )
 
 // Scenes lists the chapter's scenes. The pages in the book directory explain their output.

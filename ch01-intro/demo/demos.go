@@ -2,7 +2,7 @@
 // tour that narrates a few of them.
 package demo
 
-import "insideetcd/ch01-intro/support/scene"
+import "insideetcd/ch01-intro/support/play"
 
 // Scenes lists the chapter's demonstrations and tools. The walks (guided readings) in book/ explain
 // them.

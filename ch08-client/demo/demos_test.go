@@ -7,7 +7,7 @@ import (
 	"go.uber.org/goleak"
 
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch01-intro/support/play"
 )
 
 // Each scene checks its own claims as it plays. The test also checks that it leaves no goroutine running.

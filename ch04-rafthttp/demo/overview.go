@@ -2,7 +2,7 @@ package demo
 
 import (
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch01-intro/support/play"
 )
 
 // Tour shows the different ways in which raft's messages travel between members, why there is more than one, and
