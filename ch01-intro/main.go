@@ -10,4 +10,4 @@ import (
 	"insideetcd/ch01-intro/support/play"
 )
 
-func main() { scene.Main(demo.Tour, demo.Scenes...) }
+func main() { play.Main(demo.Overview, demo.All...) }

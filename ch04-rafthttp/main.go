@@ -10,4 +10,4 @@ import (
 	"insideetcd/ch04-rafthttp/demo"
 )
 
-func main() { scene.Main(demo.Tour, demo.Scenes...) }
+func main() { play.Main(demo.Overview, demo.All...) }

@@ -9,4 +9,4 @@ import (
 	"insideetcd/ch08-client/demo"
 )
 
-func main() { scene.Main(demo.Tour, demo.Scenes...) }
+func main() { play.Main(demo.Overview, demo.All...) }

@@ -4,9 +4,9 @@ package demo
 
 import "insideetcd/ch01-intro/support/play"
 
-// Scenes lists the chapter's demonstrations and tools. The walks (guided readings) in book/ explain
+// All lists the chapter's demonstrations and tools. The walks (guided readings) in book/ explain
 // them.
-var Scenes = []scene.Scene{
+var All = []play.Demo{
 	{Name: "sharing", Section: "1.1", About: aboutSharing, Play: sharing},
 	{Name: "uses", Section: "1.1", About: aboutUses, Play: uses},
 	{Name: "history", Section: "1.1", About: aboutHistory, Play: priceOfHistory},
@@ -18,4 +18,4 @@ var Scenes = []scene.Scene{
 
 // must and check are shorthands for scene.Must and scene.Check, which abort a scene that cannot
 // continue. The short names keep the code of the scenes uncluttered.
-var must, check = scene.Must, scene.Check
+var must, check = play.Must, play.Check

@@ -84,9 +84,9 @@ func doctor(args []string, stdout, stderr io.Writer) int {
 	}
 
 	if !ready {
-		story.Scene(isNotReady)
+		story.Title(isNotReady)
 		return 1
 	}
-	story.Scene(isReady)
+	story.Title(isReady)
 	return 0
 }

@@ -103,7 +103,7 @@ func checkEnv(environ []string) []finding {
 			continue
 		}
 		advice := checkSpelling
-		if similar := scene.Similar(name, known); len(similar) > 0 {
+		if similar := play.Similar(name, known); len(similar) > 0 {
 			advice = didYouMean.With(strings.Join(similar, ", "))
 		}
 		findings = append(findings, finding{verdictWarn, unknownVariable.With(name), advice})

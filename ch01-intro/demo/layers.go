@@ -14,11 +14,11 @@ import (
 
 var (
 	aboutLayers   = lang.Text{EN: "the packages of the server, and what they import", ZH: "伺服器由哪些套件組成，它們又匯入什麼"}
-	packagesScene = lang.Text{
+	packagesTitle = lang.Text{
 		EN: "1. The packages of this project from which the server, final/cmd/etcd, is built:",
 		ZH: "1. 伺服器（final/cmd/etcd）由本專案的這些套件組成：",
 	}
-	importsScene = lang.Text{
+	importsTitle = lang.Text{
 		EN: "2. The other chapters that these packages import:",
 		ZH: "2. 這些套件匯入了其他哪幾章：",
 	}
@@ -53,11 +53,11 @@ func layers(story lang.Story) error {
 	}
 
 	folders := slices.Sorted(maps.Keys(packages))
-	story.Scene(packagesScene)
+	story.Title(packagesTitle)
 	for _, folder := range folders {
 		story.Show("%-13s  %s", folder, eachOnce(packages[folder]))
 	}
-	story.Scene(importsScene)
+	story.Title(importsTitle)
 	for _, folder := range folders {
 		story.Show("%-13s  → %s", folder, cmp.Or(eachOnce(imports[folder]), "·"))
 	}

@@ -33,7 +33,7 @@ func dataModel(story lang.Story) error {
 }
 
 func generations(story lang.Story, store *model.Store, picture *board.Board) {
-	story.Scene(changesScene)
+	story.Title(changesTitle)
 	picture.PointOut("size", "create_revision", "mod_revision", "version")
 	picture.Draw(startsEmpty)
 	do(store, put("size", "small"))
@@ -58,7 +58,7 @@ func generations(story lang.Story, store *model.Store, picture *board.Board) {
 }
 
 func transaction(story lang.Story, store *model.Store, picture *board.Board) {
-	story.Scene(txnScene)
+	story.Title(txnTitle)
 	picture.PointOut("lang", "mod_revision")
 	for i, client := range []struct{ name, lang string }{{"first", "Rust"}, {"second", "Zig"}} {
 		resp, err := store.Txn(&pb.TxnRequest{
@@ -81,7 +81,7 @@ func transaction(story lang.Story, store *model.Store, picture *board.Board) {
 }
 
 func watch(story lang.Story, store *model.Store, picture *board.Board) {
-	story.Scene(watchScene)
+	story.Title(watchTitle)
 	w, err := store.Watch(&pb.WatchCreateRequest{Key: []byte("size"), StartRevision: 3, PrevKv: true})
 	must(err)
 	events, w, err := store.Events(w)
@@ -96,7 +96,7 @@ func watch(story lang.Story, store *model.Store, picture *board.Board) {
 }
 
 func compaction(story lang.Story, store *model.Store, picture *board.Board) {
-	story.Scene(compactionScene)
+	story.Title(compactionTitle)
 	do(store, &pb.CompactionRequest{Revision: 5})
 	picture.Draw(isCompacted, call{Request: "compact 5"}, call{Client: 1})
 
@@ -115,7 +115,7 @@ func compaction(story lang.Story, store *model.Store, picture *board.Board) {
 }
 
 func leases(story lang.Story, store *model.Store) {
-	story.Scene(leaseScene)
+	story.Title(leaseTitle)
 	do(store, &pb.LeaseGrantRequest{ID: 7, TTL: 10}, putLeased("host/a", 7), putLeased("host/b", 7))
 	for _, second := range []time.Duration{6, 15, 16} {
 		store.Advance(second * time.Second)
@@ -139,7 +139,7 @@ type interval struct {
 }
 
 func prefixes(story lang.Story, store *model.Store) {
-	story.Scene(prefixScene)
+	story.Title(prefixTitle)
 	do(store, put("web/b", ""), put("web2", ""), put("web/a/log", ""), put("web/a", ""))
 	gets := []interval{
 		{asked: "key web", key: "web", want: 0},
@@ -181,7 +181,7 @@ var log = []entry{
 // timeline applies an example Raft log to a v3 store and a v2 tree. After each entry, it prints the
 // counters of both databases.
 func timeline(story lang.Story) {
-	story.Scene(timelineScene)
+	story.Title(timelineTitle)
 	story.Show("raft                                       v3        key color               v2     file /color")
 	story.Show("index  term  entry                         revision  mod_revision  version   index  modifiedIndex")
 
@@ -307,7 +307,7 @@ func do(store *model.Store, requests ...any) {
 // These are the explanations that dataModel prints, in the order in which they appear.
 var (
 	aboutModel   = lang.Text{EN: "revisions, transactions, watches and leases", ZH: "revision、交易、watch與租約"}
-	changesScene = lang.Text{
+	changesTitle = lang.Text{
 		EN: "1. A store is a list of changes. Each change gets the next revision, and every revision can be read:",
 		ZH: "1. etcd儲存的是一連串變更。每次變更都有新的revision，而且每個revision的資料都可以讀取：",
 	}
@@ -315,7 +315,7 @@ var (
 		EN: "The revision belongs to the whole store: it increases when any key changes. The three numbers below a key belong to that key. The delete ended the first generation of the key size, so all three numbers start over at revision 5.",
 		ZH: "revision屬於整個鍵空間：任何一個鍵改變，它都會增加。鍵下面的三個數字只屬於那個鍵。revision 4刪除size，結束了它的第一代；revision 5重新創建size，三個數字都重新計算。",
 	}
-	txnScene = lang.Text{
+	txnTitle = lang.Text{
 		EN: "2. Two clients have read lang at mod_revision 6. Both now send: if it is still 6, put two keys.",
 		ZH: "2. 兩個客戶端都讀到lang的mod_revision是6，也都送出交易：如果仍然是6，就寫入兩個鍵。",
 	}
@@ -323,15 +323,15 @@ var (
 		EN: "Only the first client succeeded. Both its puts have revision 7: a transaction has one revision, with sub revisions 0 and 1. The second client changed nothing, so it used no revision. It received the current value instead.",
 		ZH: "只有第一個客戶端成功。它寫入的兩個鍵，revision都是7：一筆交易只有一個revision，其中的變更以sub revision 0和1區分。第二個客戶端沒有改變資料，所以revision沒有增加；它得到的是目前的值。",
 	}
-	watchScene = lang.Text{
+	watchTitle = lang.Text{
 		EN: "3. A watch reads the same list, starting at a revision. This one starts at 3, which is in the past:",
 		ZH: "3. watch從指定的revision開始，依序收到這些變更。這裡從過去的revision 3開始：",
 	}
-	compactionScene = lang.Text{
+	compactionTitle = lang.Text{
 		EN: "4. A list that only grows fills the disk. A compaction at 5 removes the history before revision 5:",
 		ZH: "4. 變更只增不減，會占滿磁碟。在revision 5壓縮，就會刪除5之前的歷史，之後無法再讀取：",
 	}
-	leaseScene = lang.Text{
+	leaseTitle = lang.Text{
 		EN: "5. A lease deletes its keys when it expires. Two keys share a lease of 10 seconds, renewed once:",
 		ZH: "5. 租約到期時，會刪除附在上面的鍵。兩個鍵共用一個10秒的租約，續約一次：",
 	}
@@ -339,7 +339,7 @@ var (
 		EN: "No client deleted the keys. A process that dies stops renewing its lease, and the addresses that it had registered disappear.",
 		ZH: "沒有客戶端刪除這些鍵。服務可以這樣註冊自己的位址：程式停止後不再續約，位址就會自動刪除。",
 	}
-	timelineScene = lang.Text{
+	timelineTitle = lang.Text{
 		EN: "6. One log, two databases: v3 and v2. Each line shows all the numbers after one entry:",
 		ZH: "6. 一份日誌，兩個資料庫：v3與v2。每一行是套用一個條目之後的所有編號：",
 	}
@@ -347,7 +347,7 @@ var (
 		EN: "Index and term belong to the log. The revision increases when a v3 key changes, the v2 index when the v2 tree changes. Entry 1 adds the first member, and entries 2 and 6 are the empty entries of new leaders. They change no data, so the index increases faster than the other numbers. mod_revision is a revision. version counts the writes of one generation, so it is the only number that can decrease. At entry 4 color was red in both databases. At the end v3 says green, and v2 still says red.",
 		ZH: "索引與任期屬於日誌。v3的鍵改變時revision增加，v2的樹改變時v2的索引增加。條目1加入第一個成員，條目2和6是新Leader的空條目；這三個條目都不改變資料，所以索引比其他編號增加得快。mod_revision是最後一次寫入的revision；version是同一代中的寫入次數，所以只有version會變小。在條目4，兩個資料庫的color都是red；最後v3是green，v2仍然是red。",
 	}
-	prefixScene = lang.Text{
+	prefixTitle = lang.Text{
 		EN: "7. v3 has no directories. The keys are sorted, and a prefix is an interval of them:",
 		ZH: "7. v3沒有目錄。鍵是排好順序的，前綴就是其中的一個區間：",
 	}

@@ -55,7 +55,7 @@ var bans = []struct{ server, user string }{{"A", "Jo"}, {"B", "Cy"}}
 
 // loseUpdate lets both servers read the list before either writes, so B overwrites the ban of A.
 func loseUpdate(story lang.Story, plain *plainStore) {
-	story.Scene(lostScene)
+	story.Title(lostTitle)
 	picture := board.New(story, "lost", servers, plain.state)
 	picture.Draw(shareList)
 	list := plain.data[banned]
@@ -78,7 +78,7 @@ func loseUpdate(story lang.Story, plain *plainStore) {
 // retryUpdate repeats the race with transactions. A server whose compare fails reads the list again
 // and retries, so both bans survive.
 func retryUpdate(story lang.Story, store *model.Store) {
-	story.Scene(retryScene)
+	story.Title(retryTitle)
 	picture := board.New(story, "retry", servers, historyOf("etcd", store))
 	picture.PointOut(banned, "mod_revision")
 	read := get(store, banned, 0)
@@ -87,7 +87,7 @@ func retryUpdate(story lang.Story, store *model.Store) {
 	for i, ban := range bans {
 		for {
 			longer := string(read.Value) + "," + ban.user
-			resp := scene.Get(store.Txn(&pb.TxnRequest{
+			resp := play.Get(store.Txn(&pb.TxnRequest{
 				Compare: []*pb.Compare{modIs(banned, read.ModRevision)}, // if
 				Success: []*pb.RequestOp{putOp(banned, longer)},         // then
 			}))
@@ -115,7 +115,7 @@ var whileAway = []string{"Jo,Cy", "Jo,Cy,Vi"}
 // missChanges disconnects B while A changes the list. The plain store keeps no record of its
 // announcements, so B's copy is still wrong after B reconnects.
 func missChanges(story lang.Story, plain *plainStore) {
-	story.Scene(missedScene)
+	story.Title(missedTitle)
 	var copyOfB string
 	listen := func(list string) { copyOfB = list }
 	picture := board.New(story, "missed", servers, plain.state)
@@ -145,7 +145,7 @@ func missChanges(story lang.Story, plain *plainStore) {
 // resumeWatch repeats the disconnection with a store that keeps its history. It continues from
 // retryUpdate, which left the store at revision 4, so B watches from revision 5.
 func resumeWatch(story lang.Story, store *model.Store) {
-	story.Scene(resumeScene)
+	story.Title(resumeTitle)
 	picture := board.New(story, "resume", servers, historyOf("etcd", store))
 	away := call{Client: 1, Holds: board.Changes(get(store, banned, 0)), Offline: true}
 	picture.Draw(goesOffline, away)
@@ -164,15 +164,15 @@ func resumeWatch(story lang.Story, store *model.Store) {
 	do(store, put("lang", "Go"), &pb.CompactionRequest{Revision: 7})
 	picture.Draw(staysAway, away)
 
-	_, _, err := store.Events(scene.Get(store.Watch(&pb.WatchCreateRequest{Key: []byte(banned), StartRevision: 5})))
-	scene.Check(errors.Is(err, model.ErrCompacted), "the watch is refused")
+	_, _, err := store.Events(play.Get(store.Watch(&pb.WatchCreateRequest{Key: []byte(banned), StartRevision: 5})))
+	play.Check(errors.Is(err, model.ErrCompacted), "the watch is refused")
 	watch.Holds, watch.Response, watch.Refused = away.Holds, "compacted", true
 	picture.Draw(isTooLate, watch)
 }
 
 // crashServer registers both servers in both stores, and simulates the ten seconds after B has crashed.
 func crashServer(story lang.Story) {
-	story.Scene(crashScene)
+	story.Title(crashTitle)
 	plain := &plainStore{data: map[string]string{"web/a": "up", "web/b": "up"}}
 	store := model.New()
 	do(store,
@@ -196,7 +196,7 @@ func crashServer(story lang.Story) {
 // These are the explanations that sharing prints and draws, in the order in which they appear.
 var (
 	aboutSharing = lang.Text{EN: "three ways in which a plain store fails", ZH: "普通的鍵值儲存會出的三種問題"}
-	lostScene    = lang.Text{
+	lostTitle    = lang.Text{
 		EN: "1. A plain store. Server A bans Jo, and at the same time server B bans Cy:",
 		ZH: "1. 普通的儲存。伺服器A封禁Jo，同時伺服器B封禁Cy：",
 	}
@@ -206,7 +206,7 @@ var (
 	believesBan = lang.Text{EN: "thinks %s is banned", ZH: "以為%s已被封禁"}
 	bothRead    = lang.Text{EN: "Both servers read the list Ed.", ZH: "兩台伺服器讀到的名單都是Ed。"}
 	writesList  = lang.Text{EN: "Server %s writes the list %s.", ZH: "伺服器%s把名單改成%s。"}
-	retryScene  = lang.Text{
+	retryTitle  = lang.Text{
 		EN: "2. The same with etcd. Both servers have read the list Ed at mod_revision 2:",
 		ZH: "2. 換成etcd。兩台伺服器讀到的名單都是Ed，mod_revision都是2：",
 	}
@@ -215,13 +215,13 @@ var (
 		ZH: "伺服器%s送出交易，回覆中的succeeded是%v。",
 	}
 	readsAgain  = lang.Text{EN: "B reads the list again.", ZH: "B重新讀取名單。"}
-	missedScene = lang.Text{
+	missedTitle = lang.Text{
 		EN: "3. A plain store tells B about each change, but B loses its connection for a while:",
 		ZH: "3. 普通的儲存把每次變更通知給B，但是B斷線了一陣子：",
 	}
 	hasCopy     = lang.Text{EN: "its copy: %s", ZH: "副本：%s"}
 	staysWrong  = lang.Text{EN: "B is connected again, but its copy stays wrong.", ZH: "B重新連上了，但它的副本仍然是錯的。"}
-	resumeScene = lang.Text{
+	resumeTitle = lang.Text{
 		EN: "4. The same with etcd. B has seen revision 4 when it loses its connection:",
 		ZH: "4. 換成etcd。B斷線之前，已經看到了revision 4：",
 	}
@@ -232,7 +232,7 @@ var (
 	catchesUp  = lang.Text{EN: "A watch from revision 5 gets both changes.", ZH: "從revision 5開始的watch，收到了這兩次變更。"}
 	staysAway  = lang.Text{EN: "Suppose that B is still away when we compact at 7.", ZH: "假設壓縮到7時，B還沒連上。"}
 	isTooLate  = lang.Text{EN: "etcd refuses the watch from revision 5.", ZH: "etcd拒絕了從revision 5開始的watch。"}
-	crashScene = lang.Text{
+	crashTitle = lang.Text{
 		EN: "5. Both servers register in a plain store, and in etcd with 10-second leases. Then B crashes:",
 		ZH: "5. 兩台伺服器在普通的儲存和etcd中都註冊了自己，etcd中的鍵帶有10秒的租約。B隨即當機：",
 	}

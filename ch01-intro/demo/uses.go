@@ -12,15 +12,15 @@ import (
 
 var (
 	aboutUses          = lang.Text{EN: "what etcd is used for", ZH: "etcd的用途"}
-	configurationScene = lang.Text{
+	configurationTitle = lang.Text{
 		EN: "1. Configuration: an operator changes a setting, and a service watches it.",
 		ZH: "1. 設定：管理員修改一項設定，服務用watch得知變更。",
 	}
-	discoveryScene = lang.Text{
+	discoveryTitle = lang.Text{
 		EN: "2. Discovery: two instances register for 10 seconds. Only web/a renews, at second 6.",
 		ZH: "2. 服務發現：兩個實例各註冊10秒，只有web/a在第6秒續約。",
 	}
-	lockScene = lang.Text{
+	lockTitle = lang.Text{
 		EN: "3. A lock: each client sends \"if the key lock does not exist, put my name\".",
 		ZH: "3. 鎖：每個客戶端都送出「如果lock這個鍵不存在，就寫入我的名字」。",
 	}
@@ -34,11 +34,11 @@ func uses(story lang.Story) error {
 }
 
 func configuration(story lang.Story, store *model.Store) {
-	story.Scene(configurationScene)
+	story.Title(configurationTitle)
 	picture := drawService(story, store)
-	watcher := scene.Get(store.Watch(&pb.WatchCreateRequest{Key: []byte("log-level")}))
+	watcher := play.Get(store.Watch(&pb.WatchCreateRequest{Key: []byte("log-level")}))
 	for _, level := range []string{"debug", "warn"} {
-		resp := scene.Get(store.Put(put("log-level", level)))
+		resp := play.Get(store.Put(put("log-level", level)))
 		story.Show("put    log-level = %-5s  revision %d", level, resp.Header.Revision)
 		picture.Draw(setsLevel.With(level), call{Request: "put log-level " + level})
 	}
@@ -52,10 +52,10 @@ func configuration(story lang.Story, store *model.Store) {
 }
 
 func discovery(story lang.Story, store *model.Store) {
-	story.Scene(discoveryScene)
+	story.Title(discoveryTitle)
 	leaseOf := map[string]int64{}
 	for _, instance := range []string{"web/a", "web/b"} {
-		leaseOf[instance] = scene.Get(store.LeaseGrant(&pb.LeaseGrantRequest{TTL: 10})).ID
+		leaseOf[instance] = play.Get(store.LeaseGrant(&pb.LeaseGrantRequest{TTL: 10})).ID
 		do(store, &pb.PutRequest{Key: []byte(instance), Lease: leaseOf[instance]})
 	}
 	picture := board.New(story, "discovery", servers, historyOf("etcd", store))
@@ -73,13 +73,13 @@ func discovery(story lang.Story, store *model.Store) {
 }
 
 func lock(story lang.Story, store *model.Store) {
-	story.Scene(lockScene)
+	story.Title(lockTitle)
 	picture := board.New(story, "lock", twoClients, historyOf("etcd", store))
 	picture.Draw(isUnlocked)
 
 	absent := &pb.Compare{Key: []byte("lock"), Target: pb.Compare_CREATE} // true if the create revision is 0
 	for i, client := range []string{"A", "B"} {
-		resp := scene.Get(store.Txn(&pb.TxnRequest{
+		resp := play.Get(store.Txn(&pb.TxnRequest{
 			Compare: []*pb.Compare{absent},
 			Success: []*pb.RequestOp{putOp("lock", client)},
 		}))
@@ -89,7 +89,7 @@ func lock(story lang.Story, store *model.Store) {
 }
 
 func keysIn(store *model.Store, key, rangeEnd string) (keys []string) {
-	resp := scene.Get(store.Range(&pb.RangeRequest{Key: []byte(key), RangeEnd: []byte(rangeEnd)}))
+	resp := play.Get(store.Range(&pb.RangeRequest{Key: []byte(key), RangeEnd: []byte(rangeEnd)}))
 	for _, kv := range resp.Kvs {
 		keys = append(keys, string(kv.Key))
 	}

@@ -16,30 +16,30 @@ import (
 
 var (
 	aboutHistory = lang.Text{EN: "the benefits and costs of keeping history", ZH: "保留歷史的好處與代價"}
-	awayScene    = lang.Text{
+	awayTitle    = lang.Text{
 		EN: "1. A client has read job at revision 2. While it is disconnected, job changes three times:",
 		ZH: "1. 客戶端在revision 2讀過job。它斷線期間，job改變了三次：",
 	}
-	counterScene = lang.Text{EN: "2. One key of 1 KiB is written 1000 times:", ZH: "2. 把同一個鍵寫入1000次，每次1 KiB："}
-	aliveScene   = lang.Text{
+	counterTitle = lang.Text{EN: "2. One key of 1 KiB is written 1000 times:", ZH: "2. 把同一個鍵寫入1000次，每次1 KiB："}
+	aliveTitle   = lang.Text{
 		EN: "3. Ten instances each report 60 times that they are alive:",
 		ZH: "3. 十個實例各報告60次自己還活著：",
 	}
 
 	aboutV2       = lang.Text{EN: "the same requests to v2 and to v3", ZH: "向v2和v3送出同樣的請求"}
-	separateScene = lang.Text{EN: "1. /color is written with the v2 API:", ZH: "1. 用v2 API寫入/color："}
-	windowScene   = lang.Text{
+	separateTitle = lang.Text{EN: "1. /color is written with the v2 API:", ZH: "1. 用v2 API寫入/color："}
+	windowTitle   = lang.Text{
 		EN: "2. /job is written, then another key 1000 times. A watcher returns and asks for the change of /job:",
 		ZH: "2. 先寫入/job，再把另一個鍵寫入1000次。watcher重新連線，請求/job的那次變更：",
 	}
-	pairScene = lang.Text{
+	pairTitle = lang.Text{
 		EN: "3. /host and /port must change together, from a:1 to b:2. What a reader can see:",
 		ZH: "3. /host和/port要一起從a:1改成b:2。讀取時可能看到：",
 	}
 )
 
 func priceOfHistory(story lang.Story) error {
-	story.Scene(awayScene)
+	story.Title(awayTitle)
 	store := model.New()
 	do(store, put("job", "idle"), put("job", "busy"), put("job", "failed"), put("job", "idle"))
 	story.Show("read again    %s", value(store, "job"))
@@ -47,7 +47,7 @@ func priceOfHistory(story lang.Story) error {
 	story.Show("watch from 3  %s", strings.Join(missed, ", "))
 	check(len(missed) == 3, "a watch gets every change")
 
-	story.Scene(counterScene)
+	story.Title(counterTitle)
 	store = model.New()
 	for range 1000 {
 		do(store, put("status", strings.Repeat("x", 1024)))
@@ -57,7 +57,7 @@ func priceOfHistory(story lang.Story) error {
 	story.Show("history        %4d KiB", kept/1024)
 	check(kept == 1000*1024, "every value is kept")
 
-	story.Scene(aliveScene)
+	story.Title(aliveTitle)
 	byPut, byLease := model.New(), model.New()
 	for id := int64(1); id <= 10; id++ {
 		key := fmt.Sprint("web/", id)
@@ -75,7 +75,7 @@ func priceOfHistory(story lang.Story) error {
 
 // eventsFrom returns the events that a watch on key receives if it starts at revision rev.
 func eventsFrom(store *model.Store, key string, rev int64) []*mvccpb.Event {
-	watcher := scene.Get(store.Watch(&pb.WatchCreateRequest{Key: []byte(key), StartRevision: rev}))
+	watcher := play.Get(store.Watch(&pb.WatchCreateRequest{Key: []byte(key), StartRevision: rev}))
 	events, _, err := store.Events(watcher)
 	must(err)
 	return events
@@ -102,7 +102,7 @@ func compareV2WithV3(story lang.Story) error {
 		execute(store, tree, put(key, value))
 	}
 
-	story.Scene(separateScene)
+	story.Title(separateTitle)
 	picture := startOver("separate")
 	picture.Draw(areEmpty)
 	execute(store, tree, setV2{"/color", "red"})
@@ -115,7 +115,7 @@ func compareV2WithV3(story lang.Story) error {
 	story.Show("v3  get /color  %s", orDot(value(store, "/color")))
 	check(get(store, "/color", 0) == nil, "v3 does not see the keys of v2")
 
-	story.Scene(windowScene)
+	story.Title(windowTitle)
 	picture = startOver("window")
 	writeBoth("/job", "done")
 	picture.Draw(isInBoth, call{Request: "set /job done"}, call{Client: 1, Store: 1, Request: "put /job done"})
@@ -136,7 +136,7 @@ func compareV2WithV3(story lang.Story) error {
 		call{Request: "watch /job", Response: fmt.Sprint("errorCode ", refusal.Code), Refused: true},
 		call{Client: 1, Store: 1, Request: "watch /job", WatchFrom: rev, Holds: changesOf(eventsFrom(store, "/job", rev))})
 
-	story.Scene(pairScene)
+	story.Title(pairTitle)
 	picture = startOver("pair")
 	writeBoth("/host", "a")
 	writeBoth("/port", "1")
@@ -144,7 +144,7 @@ func compareV2WithV3(story lang.Story) error {
 
 	seenInV2 := []string{inV2("/host") + ":" + inV2("/port")}
 	for _, w := range []struct{ path, old, new string }{{"/host", "a", "b"}, {"/port", "1", "2"}} {
-		scene.Get(tree.CompareAndSwap(w.path, w.old, 0, v2.Write{Value: w.new}))
+		play.Get(tree.CompareAndSwap(w.path, w.old, 0, v2.Write{Value: w.new}))
 		address := inV2("/host") + ":" + inV2("/port")
 		seenInV2 = append(seenInV2, address)
 		picture.Draw(isAddress.With(address),

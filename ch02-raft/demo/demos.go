@@ -11,9 +11,9 @@ import (
 	"insideetcd/ch02-raft/sim/simcmd"
 )
 
-// Scenes lists the chapter's demonstrations and tools. The walks (guided readings) in book/ explain
+// All lists the chapter's demonstrations and tools. The walks (guided readings) in book/ explain
 // them.
-var Scenes = []scene.Scene{
+var All = []play.Demo{
 	playScript("election", "2.1", lang.Text{
 		EN: "a split vote, and a candidate with an old log",
 		ZH: "選票瓜分，以及日誌太舊的Candidate",
@@ -34,7 +34,7 @@ var Scenes = []scene.Scene{
 	playScript("readonly", "2.5.2", lang.Text{EN: "ReadIndex and lease reads", ZH: "ReadIndex與lease讀取"}),
 	playScript("prevote", "2.5.3", lang.Text{EN: "the same faults with and without PreVote", ZH: "同樣的故障，有無PreVote的差別"}),
 	playScript("transfer", "2.5.4", lang.Text{EN: "a new leader without a timeout", ZH: "不必等逾時就換Leader"}),
-	simcmd.Scene("ch02-raft", lang.Text{
+	simcmd.Demo("ch02-raft", lang.Text{
 		EN: "random faults, and the rules that must always hold",
 		ZH: "隨機的故障，以及永遠必須成立的規則",
 	},
@@ -51,9 +51,9 @@ var Scenes = []scene.Scene{
 
 // playScript returns a scene that plays the named script (see package scenario) on a simulated
 // cluster. The scene fails if the cluster's behavior differs from the output recorded in the script.
-func playScript(name, section string, about lang.Text) scene.Scene {
-	return scene.Scene{Name: name, Section: section, About: about, Play: func(story lang.Story) error {
-		script := scenario.In(scene.Get(scenario.Text(name)), story.In)
+func playScript(name, section string, about lang.Text) play.Demo {
+	return play.Demo{Name: name, Section: section, About: about, Play: func(story lang.Story) error {
+		script := scenario.In(play.Get(scenario.Text(name)), story.In)
 		output, err := scenario.Run(paperengine.Engine{}, script)
 		scenario.Print(story, script, output)
 		return err

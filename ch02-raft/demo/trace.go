@@ -78,7 +78,7 @@ func read(name string) ([]trace.Event, error) {
 //	go run ./final/cmd/companion -open steps.json
 func printRecording(args []string) (status int) {
 	var steps record.Recording
-	s, err := scenario.SceneNamed(strings.Join(args, " "))
+	s, err := scenario.DemoNamed(strings.Join(args, " "))
 	if err == nil {
 		steps, err = s.Record(paperengine.Engine{})
 	}

@@ -37,7 +37,7 @@ func playCalls(s lang.Story) error {
 		g.finish(name, rd, sentence)
 	}
 
-	s.Scene(proposing)
+	s.Title(proposing)
 	err := n.Propose(background, []byte("a"))
 	s.Show("Propose a: %v", err)
 	g.proposed("propose", "a", err, isAccepted)
@@ -48,7 +48,7 @@ func playCalls(s lang.Story) error {
 	g.call("step", "Step MsgAppResp", "recvc", isAnswered)
 	handleReady("committed", showsCommit)
 
-	s.Scene(reading)
+	s.Title(reading)
 	clear(g.Calls)
 	s.Show("ReadIndex r1: %v", n.ReadIndex(background, []byte("r1")))
 	g.call("read", "ReadIndex r1", "recvc", asksForIndex)
@@ -63,7 +63,7 @@ func playCalls(s lang.Story) error {
 	s.Show("Ready: read %s at index %d", rd.ReadStates[0].RequestCtx, rd.ReadStates[0].Index)
 	g.finish("index", rd, showsIndex)
 
-	s.Scene(handingOver)
+	s.Title(handingOver)
 	clear(g.Calls)
 	n.TransferLeadership(background, 1, 2)
 	g.call("transfer", "TransferLeadership", "recvc", handsOver)
@@ -72,7 +72,7 @@ func playCalls(s lang.Story) error {
 	g.dropped(err)
 	handleReady("no entry", hasNoEntry)
 
-	s.Scene(stopped)
+	s.Title(stopped)
 	n.Stop()
 	g.call("stop", "Stop", "stop", stops)
 	late := n.Propose(background, []byte("c"))

@@ -41,7 +41,7 @@ func startCluster(configs ...raftexample.Config) *cluster {
 		config.Tick = time.Hour
 		config.Logger = slog.New(slog.DiscardHandler)
 		config.Transport = &transport{cluster: c, id: config.ID, stop: make(chan struct{})}
-		c.members[config.ID] = scene.Get(raftexample.Start(config))
+		c.members[config.ID] = play.Get(raftexample.Start(config))
 	}
 	return c
 }
@@ -74,7 +74,7 @@ func (c *cluster) catchUp(id, other uint64) {
 // statusOf returns a member's status. A member cannot respond while it is handling a Ready, so scenes also
 // call statusOf to wait until the current Ready has been handled.
 func statusOf(member *raftexample.Server) raftexample.Status {
-	return scene.Get(member.Status(background))
+	return play.Get(member.Status(background))
 }
 
 func (c *cluster) stop() {

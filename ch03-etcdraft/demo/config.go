@@ -26,19 +26,19 @@ var (
 )
 
 func playConfig(s lang.Story) error {
-	s.Scene(wrongConfigs)
+	s.Title(wrongConfigs)
 	s.Show("ID 0: %v", refusal(func(c *raft.Config) { c.ID = 0 }))
 	s.Show("ElectionTick 1: %v", refusal(func(c *raft.Config) { c.ElectionTick = 1 }))
 	s.Show("lease reads: %v", refusal(func(c *raft.Config) { c.ReadOnlyOption = raft.ReadOnlyLeaseBased }))
 
-	s.Scene(timeouts)
+	s.Title(timeouts)
 	var ticks []int
 	for seed := range uint64(100) {
 		ticks = append(ticks, ticksUntilCampaign(seed))
 	}
 	s.Show("campaigns after %d to %d ticks", slices.Min(ticks), slices.Max(ticks))
 
-	s.Scene(flood)
+	s.Title(flood)
 	c := config(diskOfThree())
 	c.MaxInflightMsgs = 4
 	c.MaxUncommittedEntriesSize = 16 << 10
@@ -65,7 +65,7 @@ func refusal(edit func(*raft.Config)) (reason any) {
 	defer func() { reason = recover() }()
 	c := config(diskOfThree())
 	edit(c)
-	scene.Get(raft.NewRawNode(c))
+	play.Get(raft.NewRawNode(c))
 	return nil
 }
 
@@ -73,7 +73,7 @@ func refusal(edit func(*raft.Config)) (reason any) {
 func ticksUntilCampaign(seed uint64) (ticks int) {
 	c := config(diskOfThree())
 	c.RandIntn = rand.New(rand.NewPCG(seed, 0)).IntN
-	n := scene.Get(raft.NewRawNode(c))
+	n := play.Get(raft.NewRawNode(c))
 	for n.BasicStatus().RaftState == raft.StateFollower {
 		n.Tick()
 		ticks++

@@ -1,8 +1,8 @@
-// Package demo contains the scenes of chapter 3, and the tour that plays some of them (tour.go). A scene
+// Package demo contains the scenes of chapter 3, and the tour that plays some of them (overview.go). A scene
 // is a short program that calls the real code and prints what happens.
 //
 // The scenes for sections 3.1 and 3.2 drive a single node by hand (nodes.go), and those for section 3.3
-// run raftexample on an in-memory network (cluster.go). Scenes with several nodes are scripts, which
+// run raftexample on an in-memory network (cluster.go). Demos with several nodes are scripts, which
 // package script plays. The files named *_picture.go produce the frames that the companion, the project's
 // browser interface, draws for each scene. You can skip them.
 package demo
@@ -20,8 +20,8 @@ import (
 	"insideetcd/ch03-etcdraft/sim/raftengine"
 )
 
-// Scenes lists the chapter's scenes. The pages in the book directory explain their output.
-var Scenes = []scene.Scene{
+// All lists the chapter's scenes. The pages in the book directory explain their output.
+var All = []play.Demo{
 	{
 		Name: "config", Section: "3.1.1", Play: playConfig,
 		About: lang.Text{EN: "checks, timeouts and limits", ZH: "設定的檢查、逾時與上限"},
@@ -106,13 +106,13 @@ var Scenes = []scene.Scene{
 		ZH: "一次更換三個投票者中的兩個",
 	}),
 	playScript("joint_change_explicit", "", lang.Text{EN: "why both majorities are needed", ZH: "為什麼需要兩邊的多數派"}),
-	simcmd.Scene("ch03-etcdraft", lang.Text{EN: "this library under random faults", ZH: "用隨機的故障測試這個函式庫"},
+	simcmd.Demo("ch03-etcdraft", lang.Text{EN: "this library under random faults", ZH: "用隨機的故障測試這個函式庫"},
 		map[string]sim.Engine{"paper": paperengine.Engine{}, "raft": raftengine.Engine{Tune: raftengine.DrawLimits}}),
 }
 
-// must aborts the scene if it is passed a non-nil error. Scenes use it so that error handling does not obscure
+// must aborts the scene if it is passed a non-nil error. Demos use it so that error handling does not obscure
 // the calls that they demonstrate.
-var must = scene.Must
+var must = play.Must
 
 var background = context.Background()
 
@@ -125,8 +125,8 @@ func expect(holds bool, what string) error {
 }
 
 // playScript returns a scene that plays the named script of package script.
-func playScript(name, section string, about lang.Text) scene.Scene {
-	return scene.Scene{Name: name, Section: section, About: about, Play: func(story lang.Story) error {
+func playScript(name, section string, about lang.Text) play.Demo {
+	return play.Demo{Name: name, Section: section, About: about, Play: func(story lang.Story) error {
 		return script.Play(story, name)
 	}}
 }

@@ -11,15 +11,15 @@ import (
 
 // A scene checks its own claims, and Play returns an error if one is false. Each scene must pass those
 // checks, and must print the same text when it is played again.
-func TestEachSceneHoldsAndPrintsTheSameTwice(t *testing.T) {
-	for _, scene := range Scenes {
-		if scene.Tool != nil {
+func TestEachDemoHoldsAndPrintsTheSameTwice(t *testing.T) {
+	for _, demo := range All {
+		if demo.Tool != nil {
 			continue // Such a scene is a command with its own flags, and has no Play.
 		}
-		t.Run(scene.Name, func(t *testing.T) {
+		t.Run(demo.Name, func(t *testing.T) {
 			var first, second strings.Builder
-			require.NoError(t, scene.Play(lang.Story{Out: &first}))
-			require.NoError(t, scene.Play(lang.Story{Out: &second}))
+			require.NoError(t, demo.Play(lang.Story{Out: &first}))
+			require.NoError(t, demo.Play(lang.Story{Out: &second}))
 			require.Equal(t, first.String(), second.String())
 		})
 	}

@@ -58,17 +58,17 @@ func playHTTP(s lang.Story) error {
 		return w.Code
 	}
 
-	s.Scene(beforeElection)
+	s.Title(beforeElection)
 	ask("no leader", 1, "PUT", "/kv/x", "old", isNotTaken)
 
-	s.Scene(anyMember)
+	s.Title(anyMember)
 	c.elect()
 	drawn.skipElection(c)
 	ask("put", 2, "PUT", "/kv/x", "old", isForwarded)
 	ask("refused", 2, "PUT", "/kv/x?prev=other", "new", isEntryAnyway)
 	ask("get", 3, "GET", "/kv/x", "", readsAnywhere)
 
-	s.Scene(memberCutOff)
+	s.Title(memberCutOff)
 	c.cutOff.Store(3)
 	ask("put new", 1, "PUT", "/kv/x", "new", leavesBehind)
 	status := ask("get cut off", 3, "GET", "/kv/x", "", getsNoIndex)

@@ -30,9 +30,9 @@ func playKVStore(s lang.Story) error {
 	member := c.elect()
 	s.Drawing("kvstore", storeWords)
 
-	s.Scene(twoOwners)
+	s.Title(twoOwners)
 	for _, name := range []string{"c1", "c2"} {
-		r := scene.Get(member.CompareAndSwap(background, "owner", "", name))
+		r := play.Get(member.CompareAndSwap(background, "owner", "", name))
 		s.Show("entry %d: owner=%s, found %q, refused %t", statusOf(member).Applied, name, r.Value, r.Refused)
 		sentence := claimSucceeds
 		if r.Refused {
@@ -41,27 +41,27 @@ func playKVStore(s lang.Story) error {
 		s.Draw(name, disk.frame(member), sentence)
 	}
 
-	s.Scene(snapshotting)
+	s.Title(snapshotting)
 	must(member.AddMember(background, 2, address(2), true))
 	s.Draw("learner", disk.frame(member), addsLearner)
 	s.Draw("snapshot", disk.frame(member), makesSnapshot)
-	scene.Get(member.Put(background, "x", "1"))
+	play.Get(member.Put(background, "x", "1"))
 	s.Draw("put", disk.frame(member), followsIt)
 
 	c.stop()
 	s.Draw("stopped", disk.frame(nil), losesMemory)
-	saved := scene.Get(config.Log.Load())
+	saved := play.Get(config.Log.Load())
 	s.Show("snapshot at %d, then entries %v", saved.Snapshot.Metadata.Index, positions(saved.Entries))
 	for _, part := range strings.SplitAfter(string(saved.Snapshot.Data), "],") {
 		s.Show("%s", part)
 	}
 
-	s.Scene(recovering)
+	s.Title(recovering)
 	c = startCluster(config)
 	defer c.stop()
 	member = c.elect()
-	owner := scene.Get(member.Get(background, "owner"))
-	x := scene.Get(member.Get(background, "x"))
+	owner := play.Get(member.Get(background, "owner"))
+	x := play.Get(member.Get(background, "x"))
 	s.Show("owner=%s x=%s", owner.Value, x.Value)
 
 	status := statusOf(member)

@@ -19,7 +19,7 @@ type snapshotLog struct {
 }
 
 func (l *snapshotLog) SaveSnapshot(snapshot pb.Snapshot) error {
-	l.before = new(scene.Get(l.Load()))
+	l.before = new(play.Get(l.Load()))
 	return l.Log.SaveSnapshot(snapshot)
 }
 
@@ -29,14 +29,14 @@ func (l *snapshotLog) frame(member *raftexample.Server) map[string]any {
 	memory := map[string]string{}
 	if member != nil {
 		for _, key := range []string{"owner", "x"} {
-			memory[key] = scene.Get(member.Get(background, key)).Value
+			memory[key] = play.Get(member.Get(background, key)).Value
 		}
 		for id, addr := range statusOf(member).Members {
 			memory[fmt.Sprint("S", id)] = addr
 		}
 	}
 
-	saved := scene.Get(l.Load())
+	saved := play.Get(l.Load())
 	if l.before != nil {
 		saved, l.before = *l.before, nil
 	}

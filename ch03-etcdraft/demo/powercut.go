@@ -52,7 +52,7 @@ func playPowerCut(s lang.Story) error {
 	c := startCluster(raftexample.Config{Log: disk})
 	statusOf(c.members[1]) // wait until the first Ready has been handled
 
-	s.Scene(snapshotArrives)
+	s.Title(snapshotArrives)
 	disk.failing.Store(true)
 	at := pb.SnapshotMetadata{Index: 100, Term: 2, ConfState: pb.ConfState{Voters: []uint64{1, 2}}}
 	m := pb.Message{From: 2, To: 1, Type: pb.MsgSnap, Term: 2, Snapshot: pb.Snapshot{Metadata: at, Data: []byte("{}")}}

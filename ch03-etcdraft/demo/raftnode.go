@@ -70,14 +70,14 @@ func playRaftNode(s lang.Story) error {
 	member := c.elect()
 	finishReady := func() {
 		// Get returns while a Ready is still being handled; statusOf waits until that Ready is done.
-		scene.Get(member.Get(background, "x"))
+		play.Get(member.Get(background, "x"))
 		statusOf(member)
 	}
 
-	s.Scene(twoPuts)
+	s.Title(twoPuts)
 	finishReady()
 	disk.shown.Store(true)
-	scene.Get(member.Put(background, "x", "1"))
+	play.Get(member.Put(background, "x", "1"))
 	finishReady()
 	disk.broken.Store(true)
 	_, _ = member.Put(background, "x", "2") // an unexpected success is printed by disk.step
@@ -87,7 +87,7 @@ func playRaftNode(s lang.Story) error {
 
 	c = startCluster(raftexample.Config{Log: disk.Log})
 	defer c.stop()
-	x := scene.Get(c.elect().Get(background, "x")).Value
+	x := play.Get(c.elect().Get(background, "x")).Value
 	s.Show("restarted: x=%s", x)
 	statusOf(c.members[1]) // wait until the member is idle, so that its log can be drawn
 

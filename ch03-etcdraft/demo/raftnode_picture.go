@@ -24,7 +24,7 @@ var (
 // onDisk returns a diagram row that shows what a restart would load from log. The log has no lock, so onDisk
 // must be called either on the goroutine of the member that owns the log, or while that member is idle.
 func onDisk(log raftexample.Log) sequence.Row {
-	saved := scene.Get(log.Load())
+	saved := play.Get(log.Load())
 	row := sequence.Row{Name: lang.Text{EN: "On disk", ZH: "磁碟上"}}
 	at := saved.Snapshot.Metadata.Index
 	if at > 0 {
@@ -74,7 +74,7 @@ func (l *shownLog) drawStep(step hop.Step, of hop.IDs) {
 	case hop.Applied:
 		l.Draw("applied", sequence.Call{From: raftNode, To: theStore, Ask: "apply " + entry}, isApplied.With(entry))
 	case hop.Answered:
-		unsaved := scene.Get(l.Load()).HardState.Commit < l.proposed
+		unsaved := play.Get(l.Load()).HardState.Commit < l.proposed
 		c := sequence.Call{From: clients, To: raftNode, Reply: "OK", Wrong: unsaved}
 		sentence := getsOK
 		if unsaved {

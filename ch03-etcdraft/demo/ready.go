@@ -22,10 +22,10 @@ var (
 
 func playReady(s lang.Story) error {
 	s.Drawing("ruler", script.RulerWords)
-	s.Scene(leaderReady)
+	s.Title(leaderReady)
 	leaderSends(s)
 
-	s.Scene(voterReady)
+	s.Title(voterReady)
 	disk := diskOfThree()
 	votes := askForVote(s, disk, 2, true, nil)
 	votes = askForVote(s, disk, 1, false, votes)

@@ -28,7 +28,7 @@ var (
 const shortTimeout = 20 * time.Millisecond
 
 func playRun(s lang.Story) error {
-	s.Scene(noLeader)
+	s.Title(noLeader)
 	n := restart(config(diskOfThree()))
 	defer n.Stop()
 	ctx, cancel := context.WithTimeout(background, shortTimeout)
@@ -38,7 +38,7 @@ func playRun(s lang.Story) error {
 	s.Show("Propose: %v", err)
 	g.notTaken("no leader", "a", err, waitsForLeader)
 
-	s.Scene(offered)
+	s.Title(offered)
 	must(n.Campaign(background))
 	g.Fate = "offered"
 	g.call("campaign", "Campaign", "recvc", campaigns)
@@ -54,7 +54,7 @@ func playRun(s lang.Story) error {
 		return err
 	}
 
-	s.Scene(whileWriting)
+	s.Title(whileWriting)
 	return proposeWhileWriting(s)
 }
 

@@ -39,7 +39,7 @@ func goroutinesOf(s lang.Story, n node) *goroutines {
 // draw adds a frame about a channel, and then resets the fields that describe only that frame.
 func (g *goroutines) draw(name, channel string, sentence lang.Text) {
 	g.Via = channel
-	g.Saved = scene.Get(g.node.disk.LastIndex())
+	g.Saved = play.Get(g.node.disk.LastIndex())
 
 	status := g.node.Status()
 	if status.ID != raft.None { // a stopped node returns the zero Status

@@ -28,26 +28,26 @@ var (
 
 func playStart(s lang.Story) error {
 	s.Drawing("ruler", script.RulerWords)
-	s.Scene(firstStart)
+	s.Title(firstStart)
 	disk := raft.NewMemoryStorage()
 	n := node{raft.StartNode(config(disk), []raft.Peer{{ID: 1}}), disk}
 	rd := showReady(s, <-n.Ready())
 	n.finishDrawn(s, "bootstrap", rd, counter{}, 0, bootstraps)
 	members := n.Status().Config.ConfState()
-	scene.Get(disk.CreateSnapshot(1, &members, nil)) // a restarted node learns the membership from the snapshot
+	play.Get(disk.CreateSnapshot(1, &members, nil)) // a restarted node learns the membership from the snapshot
 	must(disk.Compact(1))
 
-	s.Scene(counting)
+	s.Title(counting)
 	must(n.Campaign(background))
 	for range 3 {
 		must(n.Propose(background, []byte("+1")))
 	}
 	want := countAndStop(s, n, "elected", counter{}, commitsAlone)
 
-	s.Scene(restartEmpty)
+	s.Title(restartEmpty)
 	replayed := countAndStop(s, restart(config(disk)), "restarted", counter{}, replays)
 
-	s.Scene(restartApplied)
+	s.Title(restartApplied)
 	c := config(disk)
 	c.Applied = 4
 	resumed := countAndStop(s, restart(c), "resumed", counter{value: 2, applied: c.Applied}, resumes)

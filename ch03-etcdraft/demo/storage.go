@@ -27,28 +27,28 @@ func playStorage(s lang.Story) error {
 	disk := raft.NewMemoryStorage()
 	show := func(after, frame string, sentence lang.Text) {
 		s.Draw(frame, script.RulerOf(disk), sentence)
-		first := scene.Get(disk.FirstIndex())
-		last := scene.Get(disk.LastIndex())
-		entries := scene.Get(disk.EntriesAfter(first - 1))
+		first := play.Get(disk.FirstIndex())
+		last := play.Get(disk.LastIndex())
+		entries := play.Get(disk.EntriesAfter(first - 1))
 		s.Show("%-17s first %d, last %d, entries %v", after, first, last, positions(entries))
 	}
 
 	s.Drawing("ruler", script.RulerWords)
-	s.Scene(appending)
+	s.Title(appending)
 	show("NewMemoryStorage", "new", isEmpty)
 	must(disk.Append([]pb.Entry{{Term: 1, Index: 1}, {Term: 1, Index: 2}, {Term: 1, Index: 3}, {Term: 1, Index: 4}}))
 	show("Append", "append", isAppended)
 	must(disk.Append([]pb.Entry{{Term: 2, Index: 3}}))
 	show("Append", "overwrite", isOverwritten)
 
-	s.Scene(compacting)
+	s.Title(compacting)
 	must(disk.SetHardState(pb.HardState{Term: 2, Commit: 3}))
-	scene.Get(disk.CreateSnapshot(3, &three, []byte("state")))
+	play.Get(disk.CreateSnapshot(3, &three, []byte("state")))
 	show("CreateSnapshot(3)", "snapshot", hasSnapshot)
 	must(disk.Compact(3))
 	show("Compact(3)", "compact", isCompacted)
 
-	s.Scene(askingDummy)
+	s.Title(askingDummy)
 	for _, i := range []uint64{2, 3, 4} {
 		if term, err := disk.Term(i); err != nil {
 			s.Show("Term(%d): %v", i, err)

@@ -68,13 +68,13 @@ func playChannels(w *world) {
 		w.Show("[%s]  arrived: %d, HTTP requests for them: %d", channel, appends.Swap(0), requests.Swap(0))
 	}
 
-	w.Scene(costOfRequests)
+	w.Title(costOfRequests)
 	one.addPeer(two)
 	burst(1)
 	two.addPeer(one)
 	burst(61)
 
-	w.Scene(costOfOneQueue)
+	w.Title(costOfOneQueue)
 	w.began = time.Now()
 	two.process = func(m pb.Message) {
 		if m.Size() < 1<<20 {
@@ -93,7 +93,7 @@ func playChannels(w *world) {
 	one.draw(two, "last")
 	w.pass(960 * time.Millisecond)
 
-	w.Scene(costOfDrops)
+	w.Title(costOfDrops)
 	repairDrops(w)
 	drawCuts(w.Picture)
 }
@@ -148,13 +148,13 @@ func repairDrops(w *world) {
 // playStall shows what messages that are only late can do to a cluster, and how much PreVote helps.
 func playStall(w *world) {
 	w.startPicture("stall", stallCaptions)
-	w.Scene(costOfDelay)
+	w.Title(costOfDelay)
 	stall(w, "plain", startCluster(w, false))
 
-	w.Scene(delayWithPreVote)
+	w.Title(delayWithPreVote)
 	stall(w, "prevote", startCluster(w, true))
 
-	w.Scene(delayWithoutSpare)
+	w.Title(delayWithoutSpare)
 	all := startCluster(w, true)
 	all[2].stop()
 	stall(w, "down", all)

@@ -1,4 +1,4 @@
-// Package demo contains the scenes of chapter 4, and the tour that plays some of them (tour.go). A scene is a
+// Package demo contains the scenes of chapter 4, and the tour that plays some of them (overview.go). A scene is a
 // short program that calls the real code and prints what happens.
 //
 // Most scenes run the real Transport on an in-memory network, in virtual time (world.go). Behind each Transport
@@ -15,10 +15,10 @@ import (
 	"insideetcd/ch01-intro/support/play"
 )
 
-// Scenes lists the chapter's scenes. The pages in the book directory explain their output.
-var Scenes = []scene.Scene{
-	httpServerScene,
-	roundTripperScene,
+// All lists the chapter's scenes. The pages in the book directory explain their output.
+var All = []play.Demo{
+	httpServerDemo,
+	roundTripperDemo,
 	{Name: "server", Section: "4.1.1", Virtual: true, Play: inWorld(playServer),
 		About: lang.Text{EN: "timeouts that guard against slow clients", ZH: "用時間限制對付太慢的客戶端"}},
 	{Name: "client", Section: "4.1.2", Virtual: true, Play: inWorld(playClient),
@@ -47,6 +47,6 @@ var Scenes = []scene.Scene{
 		About: lang.Text{EN: "receiving a database", ZH: "接收資料庫"}},
 }
 
-// must and check abort a scene that cannot continue. Scenes use them so that error handling does not obscure the
+// must and check abort a scene that cannot continue. Demos use them so that error handling does not obscure the
 // calls that they demonstrate.
-var must, check = scene.Must, scene.Check
+var must, check = play.Must, play.Check

@@ -13,7 +13,7 @@ import (
 // Each step of these scenes checks the claim that it prints. All checks must pass, and no goroutine may
 // leak.
 func TestEachStepProvesItsSentence(t *testing.T) {
-	for _, s := range []scene.Scene{httpServerScene, roundTripperScene} {
+	for _, s := range []play.Demo{httpServerDemo, roundTripperDemo} {
 		t.Run(s.Name, func(t *testing.T) {
 			defer goleak.VerifyNone(t, goleak.IgnoreCurrent())
 			require.NoError(t, s.Play(lang.Story{Out: t.Output()}))

@@ -36,14 +36,14 @@ func playPipelineHandler(w *world) {
 		return request(from, 2, "POST", "/raft", w.posted.AppendTo(nil))
 	}
 
-	w.Scene(goodPost)
+	w.Title(goodPost)
 	w.ask("MsgVote from S1 to S2", post(1, 2, vote))
 	w.settle()
 	two.drawRequest(pipelineSteps, "accepted")
 	two.send(1, pb.Message{Type: pb.MsgVoteResp, Term: term})
 	two.draw(one, "answer")
 
-	w.Scene(badRequests)
+	w.Title(badRequests)
 	w.ask("GET", request(1, 2, "GET", "/raft", nil))
 	two.drawRequest(pipelineSteps, "method")
 	w.ask("version 2.3.0", withHeader(post(1, 2, vote), "X-Server-Version", "2.3.0"))
@@ -54,7 +54,7 @@ func playPipelineHandler(w *world) {
 	two.drawRequest(pipelineSteps, "body")
 	w.settle()
 
-	w.Scene(badMessages)
+	w.Title(badMessages)
 	two.process = raftWithTenEntries(w)
 	misdirected := pb.Message{Type: pb.MsgHeartbeat, Term: term, Commit: 12}
 	w.ask("MsgHeartbeat commit 12 from S1 to S3", post(1, 3, misdirected))
@@ -125,7 +125,7 @@ func playStreamHandler(w *world) {
 		return w.ask(fmt.Sprintf("GET %s, X-Raft-To %s", name, to), r)
 	}
 
-	w.Scene(goodStream)
+	w.Title(goodStream)
 	one.addPeer(two)
 	// Keep the two members from ever dialing at the same moment. Otherwise the dial that finished last
 	// would decide whether the peer counts as active, and the output would vary.
@@ -136,7 +136,7 @@ func playStreamHandler(w *world) {
 	w.frame.Broken = !w.hasNoted("Process")
 	one.draw(two, "heartbeat")
 
-	w.Scene(badStreams)
+	w.Title(badStreams)
 	get("other", 2, 1)
 	one.drawRequest(streamSteps, "path")
 	get("message", removedID, 1)
@@ -146,7 +146,7 @@ func playStreamHandler(w *world) {
 	get("message", 2, 3)
 	one.drawRequest(streamSteps, "recipient")
 
-	w.Scene(secondStream)
+	w.Title(secondStream)
 	one.AddPeer(3, []string{url(3)})
 	first := get("message", 3, 1)
 	one.drawRequest(streamSteps, "accepted")
@@ -161,7 +161,7 @@ func playStreamHandler(w *world) {
 	w.settle()
 	one.drawRequest(streamSteps, "replaced")
 
-	w.Scene(removedDials)
+	w.Title(removedDials)
 	removed := w.start(removedID)
 	removed.addPeer(one)
 	for len(removed.ErrorC) > 0 {

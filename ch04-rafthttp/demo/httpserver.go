@@ -16,19 +16,19 @@ import (
 	"insideetcd/ch01-intro/support/play"
 )
 
-// httpServerScene demonstrates the features of http.Server that chapter 4 relies on, in four steps (book §4.1.1):
+// httpServerDemo demonstrates the features of http.Server that chapter 4 relies on, in four steps (book §4.1.1):
 //
 //	go run ./ch04-rafthttp httpserver
-var httpServerScene = scene.Scene{
+var httpServerDemo = play.Demo{
 	Name: "httpserver", Section: "4.1.1",
 	About: lang.Text{EN: "Go's HTTP server, in four steps", ZH: "Go的HTTP伺服器，共四個步驟"},
-	Play: scene.PlaySteps(httpServerSteps, lang.Text{
+	Play: play.Steps(httpServerSteps, lang.Text{
 		EN: "In rafthttp: step 1 is Transport.Handler, and step 3 is streamHandler.",
 		ZH: "在rafthttp中：第1步是Transport.Handler，第3步是streamHandler。",
 	}),
 }
 
-var httpServerSteps = []scene.Step{
+var httpServerSteps = []play.Step{
 	{Run: handlersAndMux, Proves: lang.Text{
 		EN: "A handler answers one request; a mux chooses the handler by method and path.",
 		ZH: "handler回覆一個請求；mux依照方法和路徑選擇handler。",
@@ -100,7 +100,7 @@ func handlersAndMux() (seen []string, err error) {
 		_ = resp.Body.Close()
 		text := strings.TrimSpace(string(body))
 		seen = append(seen, fmt.Sprintf("%-4s %-10s → %s %s", c.method, c.path, resp.Status, text))
-		if err := scene.Expect(resp.StatusCode == c.status, "%s %s: %s", c.method, c.path, resp.Status); err != nil {
+		if err := play.Expect(resp.StatusCode == c.status, "%s %s: %s", c.method, c.path, resp.Status); err != nil {
 			return seen, err
 		}
 	}
@@ -137,7 +137,7 @@ func oneConnection() (seen []string, err error) {
 	}
 
 	seen = append(seen, fmt.Sprintf("%d requests, %d connection", requests.Load(), connections.Load()))
-	return seen, scene.Expect(requests.Load() == 5 && connections.Load() == 1, "one connection serves all requests")
+	return seen, play.Expect(requests.Load() == 5 && connections.Load() == 1, "one connection serves all requests")
 }
 
 func flushIsStreaming() (seen []string, err error) {
@@ -175,7 +175,7 @@ func flushIsStreaming() (seen []string, err error) {
 	close(more)
 	_, err = lines.ReadByte()
 	seen = append(seen, fmt.Sprintf("the handler returns: %v", err))
-	return seen, scene.Expect(errors.Is(err, io.EOF), "the stream ends with its handler: %v", err)
+	return seen, play.Expect(errors.Is(err, io.EOF), "the stream ends with its handler: %v", err)
 }
 
 func shutdownAndClose() (seen []string, err error) {
@@ -227,12 +227,12 @@ func shutdownAndClose() (seen []string, err error) {
 	seen = append(seen, "a request in progress: "+<-short)
 	seen = append(seen, fmt.Sprintf("Shutdown with a stream open: %v", err))
 	timedOut := errors.Is(err, context.DeadlineExceeded)
-	if err := scene.Expect(timedOut, "Shutdown waits for the stream: %v", err); err != nil {
+	if err := play.Expect(timedOut, "Shutdown waits for the stream: %v", err); err != nil {
 		return seen, err
 	}
 
 	_ = server.Close()
 	_, err = io.ReadAll(stream.Body)
 	seen = append(seen, fmt.Sprintf("Close breaks it: reader got an error: %v", err != nil))
-	return seen, scene.Expect(err != nil, "Close breaks the stream")
+	return seen, play.Expect(err != nil, "Close breaks the stream")
 }

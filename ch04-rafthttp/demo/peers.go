@@ -32,19 +32,19 @@ var (
 func playTransporter(w *world) {
 	w.startPicture("layers", transporterCaptions)
 	one, two := w.start(1), w.start(2)
-	w.Scene(beforeAddPeer)
+	w.Title(beforeAddPeer)
 	one.draw(two, "start")
 	one.send(2, heartbeat)
 	one.draw(two, "unknown")
 
-	w.Scene(afterAddPeer)
+	w.Title(afterAddPeer)
 	w.connect(one, two)
 	w.Show("S1: ActivePeers() = %d", one.ActivePeers())
 	one.draw(two, "connected")
 	one.send(2, heartbeat)
 	one.draw(two, "heartbeat")
 
-	w.Scene(peerIsDown)
+	w.Title(peerIsDown)
 	two.stop()
 	w.pass(2 * time.Second)
 	w.Show("S1: ActivePeers() = %d", one.ActivePeers())
@@ -53,7 +53,7 @@ func playTransporter(w *world) {
 	w.frame.Broken = !w.hasNoted("ReportUnreachable")
 	one.draw(two, "lost")
 
-	w.Scene(afterRemovePeer)
+	w.Title(afterRemovePeer)
 	one.RemovePeer(2)
 	one.send(2, appendOf(11))
 	one.draw(two, "removed")
@@ -84,7 +84,7 @@ func playPeer(w *world) {
 	}})
 	two := w.start(2)
 
-	w.Scene(noStreams)
+	w.Title(noStreams)
 	one.addPeer(two)
 	one.draw(two, "start")
 	one.send(2, vote)
@@ -93,7 +93,7 @@ func playPeer(w *world) {
 	w.frame.View = "layers"
 	two.draw(one, "response")
 
-	w.Scene(withStreams)
+	w.Title(withStreams)
 	two.addPeer(one)
 	w.frame.View = "routes"
 	one.draw(two, "streams")
@@ -103,7 +103,7 @@ func playPeer(w *world) {
 	one.sendSnapshot(2, 11, zeros(1000), 1000)
 	one.draw(two, "snapshot")
 
-	w.Scene(stuckStream)
+	w.Title(stuckStream)
 	stuck.Store(true)
 	one.send(2, appendOf(12))
 	one.draw(two, "stuck")
@@ -145,7 +145,7 @@ func playPipeline(w *world) {
 	w.frame.Details = map[string]any{"workers": 4, "capacity": 64, "hosts": []string{addr(3), addr(2)}}
 	one.AddRemote(2, []string{url(3), url(2)}) // unlike a peer, a remote has only a pipeline
 
-	w.Scene(twoURLs)
+	w.Title(twoURLs)
 	one.draw(two, "start")
 	one.send(2, vote)
 	one.draw(two, "refused")
@@ -153,7 +153,7 @@ func playPipeline(w *world) {
 	w.frame.Broken = !w.hasNoted("Process")
 	one.draw(two, "next URL")
 
-	w.Scene(overtaking)
+	w.Title(overtaking)
 	delayed.Store(true)
 	one.send(2, appendOf(11))
 	delayed.Store(false)
@@ -162,7 +162,7 @@ func playPipeline(w *world) {
 	w.pass(time.Second)
 	one.draw(two, "late")
 
-	w.Scene(allDelayed)
+	w.Title(allDelayed)
 	delayed.Store(true)
 	one.flood(2, 13, rafthttp.ChannelPipeline)
 	one.draw(two, "full")

@@ -31,8 +31,8 @@ func (w *world) drawLogs(name string, all []*raftMember, leader raft.Status) {
 		pr := leader.Progress[uint64(m.id)]
 		l := memberLog{Name: m.id.String(), Commit: m.node.Status().Commit, Match: pr.Match, Sent: pr.Next - 1}
 
-		last := scene.Get(m.storage.LastIndex())
-		for _, e := range scene.Get(m.storage.Entries(1, last+1, math.MaxUint64)) {
+		last := play.Get(m.storage.LastIndex())
+		for _, e := range play.Get(m.storage.Entries(1, last+1, math.MaxUint64)) {
 			text := "conf"
 			if e.Type == pb.EntryNormal {
 				text = cmp.Or(string(e.Data), "–")

@@ -16,14 +16,14 @@ import (
 	"insideetcd/ch01-intro/support/play"
 )
 
-// roundTripperScene demonstrates the features of http.Transport that chapter 4 relies on, in four steps (book
+// roundTripperDemo demonstrates the features of http.Transport that chapter 4 relies on, in four steps (book
 // §4.1.2):
 //
 //	go run ./ch04-rafthttp roundtripper
-var roundTripperScene = scene.Scene{
+var roundTripperDemo = play.Demo{
 	Name: "roundtripper", Section: "4.1.2",
 	About: lang.Text{EN: "Go's HTTP client, in four steps", ZH: "Go的HTTP客戶端，共四個步驟"},
-	Play: scene.PlaySteps(roundTripperSteps, lang.Text{
+	Play: play.Steps(roundTripperSteps, lang.Text{
 		EN: "In rafthttp: Transport.streamRt and pipelineRt are RoundTrippers. With step 3 its tests use a\n" +
 			"network in memory. Step 4 is why the pipeline delivers no message twice.",
 		ZH: "在rafthttp中：Transport.streamRt和pipelineRt都是RoundTripper。測試用第3步換成記憶體中的網路；\n" +
@@ -31,7 +31,7 @@ var roundTripperScene = scene.Scene{
 	}),
 }
 
-var roundTripperSteps = []scene.Step{
+var roundTripperSteps = []play.Step{
 	{Run: oneExchange, Proves: lang.Text{
 		EN: "A RoundTripper sends one request and returns one response. It does not follow redirects.",
 		ZH: "RoundTripper送出一個請求，傳回一個回覆；它不會跟隨重新導向。",
@@ -70,7 +70,7 @@ func oneExchange() (seen []string, err error) {
 	defer resp.Body.Close()
 	location := resp.Header.Get("Location")
 	seen = append(seen, fmt.Sprintf("%s, Location %s: the caller may follow it", resp.Status, location))
-	return seen, scene.Expect(resp.StatusCode == http.StatusFound, "RoundTrip followed a redirect: %s", resp.Status)
+	return seen, play.Expect(resp.StatusCode == http.StatusFound, "RoundTrip followed a redirect: %s", resp.Status)
 }
 
 func reuse() (seen []string, err error) {
@@ -133,7 +133,7 @@ func otherNetwork() (seen []string, err error) {
 	defer resp.Body.Close()
 	body, err := io.ReadAll(resp.Body)
 	seen = append(seen, fmt.Sprintf("answer: %q", body))
-	return seen, scene.Expect(err == nil && string(body) == "peer:", "the answer is %q, %v", body, err)
+	return seen, play.Expect(err == nil && string(body) == "peer:", "the answer is %q, %v", body, err)
 }
 
 func noRetryOfPost() (seen []string, err error) {
@@ -169,7 +169,7 @@ func noRetryOfPost() (seen []string, err error) {
 
 		resent := int(arrived.Load()) > sent
 		seen = append(seen, fmt.Sprintf("%-4s sent again: %v, failed: %v", method, resent, last != nil))
-		if err := scene.Expect((last == nil) == (method == http.MethodGet), "%s: %v", method, last); err != nil {
+		if err := play.Expect((last == nil) == (method == http.MethodGet), "%s: %v", method, last); err != nil {
 			return seen, err
 		}
 	}

@@ -34,7 +34,7 @@ func playSnapshot(w *world) {
 	one, two := w.start(1), w.start(2)
 	w.connect(one, two)
 
-	w.Scene(slowDatabase)
+	w.Title(slowDatabase)
 	w.frame.Details = 1000 // the announced size
 	rest, disk := io.Pipe()
 	one.sendSnapshot(2, 10, io.MultiReader(zeros(500), rest), 1000)
@@ -47,12 +47,12 @@ func playSnapshot(w *world) {
 	w.settle()
 	one.draw(two, "saved")
 
-	w.Scene(shortDatabase)
+	w.Title(shortDatabase)
 	short := one.sendSnapshot(2, 20, zeros(600), 1000)
 	w.frame.Broken = !hasFailed(short)
 	one.draw(two, "short")
 
-	w.Scene(stalledReceiver)
+	w.Title(stalledReceiver)
 	three := w.start(3, filter{prefix: "/raft/snapshot", before: func(*http.Request) { time.Sleep(time.Minute) }})
 	one.addPeer(three)
 	w.began = time.Now()
@@ -107,13 +107,13 @@ func playSnapshotHandler(w *world) {
 		w.ask(fmt.Sprintf("%s from S%s", describe(m), from), request(from, 2, "POST", "/raft/snapshot", body))
 	}
 
-	w.Scene(slowSync)
+	w.Title(slowSync)
 	post(1, snapshotAt(10))
 	w.settle()
 	w.frame.Broken = !w.hasNoted("Process")
 	two.drawRequest(snapshotSteps, "saved")
 
-	w.Scene(twoSnapshots)
+	w.Title(twoSnapshots)
 	go post(1, snapshotAt(20))
 	w.pass(time.Second)
 	two.drawRequest(snapshotSteps, "syncing")
@@ -122,7 +122,7 @@ func playSnapshotHandler(w *world) {
 	w.pass(two.syncTime)
 	two.drawRequest(snapshotSteps, "synced")
 
-	w.Scene(badSnapshots)
+	w.Title(badSnapshots)
 	post(1, heartbeat)
 	two.drawRequest(snapshotSteps, "type")
 	post(removedID, snapshotAt(40))

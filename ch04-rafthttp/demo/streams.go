@@ -44,7 +44,7 @@ func playWriter(w *world) {
 	two := w.start(2)
 	w.connect(one, two)
 
-	w.Scene(threeAppends)
+	w.Title(threeAppends)
 	watched.Store("msgapp")
 	one.send(2, appendAfter(9, 2, 2))
 	one.draw(two, "long")
@@ -54,17 +54,17 @@ func playWriter(w *world) {
 	one.send(2, appendAfter(11, 3, 3))
 	one.draw(two, "short")
 
-	w.Scene(otherMessage)
+	w.Title(otherMessage)
 	watched.Store("message")
 	one.send(2, heartbeat)
 	one.draw(two, "heartbeat")
 
-	w.Scene(nothingToSend)
+	w.Title(nothingToSend)
 	watched.Store("msgapp")
 	w.pass(2 * time.Second)
 	one.draw(two, "idle")
 
-	w.Scene(brokenStream)
+	w.Title(brokenStream)
 	watched.Store("")
 	w.net.Cut(host(1), host(2))
 	w.net.Reset(host(1), host(2))
@@ -108,7 +108,7 @@ func playReader(w *world) {
 	one := w.start(1, watch, w.recordSignals())
 	two := w.start(2)
 
-	w.Scene(dialing)
+	w.Title(dialing)
 	two.addPeer(one)
 	one.draw(two, "refused")
 	w.pass(3 * time.Second)
@@ -117,20 +117,20 @@ func playReader(w *world) {
 	w.pass(time.Second)
 	one.draw(two, "open")
 
-	w.Scene(idleStream)
+	w.Title(idleStream)
 	w.pass(12 * time.Second)
 	w.Show("%s  message streams opened so far: %d", now(), opened.Load())
 	w.frame.Broken = opened.Load() != 1
 	one.draw(two, "idle")
 
-	w.Scene(waitingProposal)
+	w.Title(waitingProposal)
 	one.send(2, pb.Message{Type: pb.MsgProp})
 	one.send(2, pb.Message{Type: pb.MsgProp})
 	one.send(2, heartbeat)
 	w.frame.View = "inbox"
 	one.draw(two, "proposals")
 
-	w.Scene(cutLink)
+	w.Title(cutLink)
 	w.net.Cut(host(1), host(2))
 	w.frame.View = "dialing"
 	w.frame.Cut = true

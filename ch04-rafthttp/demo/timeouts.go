@@ -23,9 +23,9 @@ var (
 
 func playServer(w *world) {
 	w.start(1)
-	w.Scene(slowClient)
+	w.Title(slowClient)
 	w.Show("slow client: %s", sendHeader(w, "x"))
-	w.Scene(silentClient)
+	w.Title(silentClient)
 	w.Show("silent client: %s", sendHeader(w, ""))
 }
 
@@ -94,11 +94,11 @@ func playClient(w *world) {
 	}
 
 	one := w.start(1)
-	w.Scene(silentStream)
+	w.Title(silentStream)
 	one.AddPeer(2, []string{url(2)})
 	await("GET", stream)
 
-	w.Scene(silentPost)
+	w.Title(silentPost)
 	one.send(2, vote)
 	await("POST", "/raft")
 }

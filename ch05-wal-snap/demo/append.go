@@ -31,7 +31,7 @@ var (
 // playAppend shows which disk calls the log's Save method makes, the bytes that it writes, and
 // what is left of them after a crash.
 func playAppend(story lang.Story) error {
-	story.Scene(appendCalls)
+	story.Title(appendCalls)
 	m := newMember(0, 2*largeSegment)
 	must(m.startWith(0))
 
@@ -65,18 +65,18 @@ func playAppend(story lang.Story) error {
 	save("Term and Vote:", raftpb.HardState{Term: 2, Vote: 3, Commit: 101}, nil)
 	drawSaves(story, moments, m.segment().Seen)
 
-	story.Scene(appendBytes)
+	story.Title(appendBytes)
 	const shownBytes = 120 // this is where the first Save ends
 	must(m.wal.Scan(walDir, func(at wal.Location, rec walpb.Record) error {
 		if at.Offset < shownBytes {
-			segment := scene.Get(fileutil.ReadFile(m.disk, at.File))
+			segment := play.Get(fileutil.ReadFile(m.disk, at.File))
 			frame := segment[at.Offset:][:at.Bytes]
 			story.Show("%3d  %-8s  %x  %x", at.Offset, wal.TypeName(rec.Type), frame[:8], frame[8:])
 		}
 		return nil
 	}))
 
-	story.Scene(appendCrash)
+	story.Title(appendCrash)
 	story.Show("kill -9:   %v", logOf(afterOne.Seen).Restart.Entries)
 	story.Show("power cut: %v", logOf(afterOne.Durable).Restart.Entries)
 

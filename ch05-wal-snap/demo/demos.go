@@ -1,5 +1,5 @@
 // Package demo contains the demos for chapter 5. Each demo, called a scene, runs the real log on a
-// simulated disk (see member.go) and prints what happens. The tour in tour.go plays a few of them.
+// simulated disk (see member.go) and prints what happens. The tour in overview.go plays a few of them.
 //
 // A scene can also produce a picture for the browser, as a series of frames that hold plain data.
 // The files whose names end in _picture.go build those frames, and JavaScript in final/course/companion
@@ -15,8 +15,8 @@ import (
 	"insideetcd/ch05-wal-snap/sim/simlog"
 )
 
-// Scenes lists the chapter's scenes. The pages in ../book explain them.
-var Scenes = []scene.Scene{
+// All lists the chapter's scenes. The pages in ../book explain them.
+var All = []play.Demo{
 	{Name: "create", Section: "5.1.1", About: createAbout, Play: playCreate},
 	{Name: "open", Section: "5.1.2", About: openAbout, Play: playOpen},
 	{Name: "read", Section: "5.1.3", About: readAbout, Play: playRead},
@@ -28,11 +28,11 @@ var Scenes = []scene.Scene{
 	{Name: "files", Section: "5.2", About: filesAbout, Play: playFiles},
 	// Chapter 2's Raft cannot run on this log, because that Raft does not save its commit index. The
 	// log uses a snapshot only once a saved commit index has reached the snapshot's index.
-	simcmd.Scene("ch05-wal-snap",
+	simcmd.Demo("ch05-wal-snap",
 		lang.Text{EN: "whole clusters on this log, with power failures", ZH: "模擬整個叢集使用這份日誌，包括斷電"},
 		map[string]sim.Engine{"raft": simlog.On(raftengine.Engine{Tune: raftengine.DrawLimits}, new(simlog.Counts))}),
 }
 
 // must and check abort a demo when a call fails or an expectation is not met. They keep error
 // handling from obscuring the calls that the demo is meant to show.
-var must, check = scene.Must, scene.Check
+var must, check = play.Must, play.Check

@@ -146,7 +146,7 @@ func drawSnapshots(story lang.Story) {
 	must(startWithSnapshot(m))
 	story.Draw("own", m.directory(), isOwn)
 
-	db := scene.Get(fileutil.ReadFile(m.disk, dbPath))
+	db := play.Get(fileutil.ReadFile(m.disk, dbPath))
 	sum := sha256.Sum256(db) // "etcdctl snapshot save" appends this checksum too
 	must(m.write("/backup.db", 0, append(db, sum[:]...)))
 	must(m.disk.SyncDir("/"))
@@ -154,7 +154,7 @@ func drawSnapshots(story lang.Story) {
 
 	must(receiveSnapshot(m, 9))
 	story.Draw("received", m.directory(), isReceived)
-	scene.Get(loadSnapshot(m))
+	play.Get(loadSnapshot(m))
 	story.Draw("installed", m.directory(), isInstalled)
 }
 

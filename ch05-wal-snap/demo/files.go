@@ -22,7 +22,7 @@ var (
 
 // playFiles shows which files a purge removes, and that a restart needs all of the remaining files.
 func playFiles(story lang.Story) error {
-	story.Scene(filesPurged)
+	story.Title(filesPurged)
 	m := memberWithFiles()
 	story.Show("snap/:   %s", m.list(snapDir))
 	story.Show("wal/:    %s", m.list(walDir))
@@ -30,21 +30,21 @@ func playFiles(story lang.Story) error {
 	released := m.directory()
 	story.Draw("released", released, isReleased)
 
-	scene.Must(m.log.Purge())
+	play.Must(m.log.Purge())
 	story.Show("kept:    %s", m.list(walDir))
 	purged := m.directory().since(released)
-	whole := scene.Get(loadSnapshot(m))
+	whole := play.Get(loadSnapshot(m))
 	story.Show("restart: %s", whole)
 	story.Draw("purged", purged.gives("", whole, false), isPurged)
 
-	story.Scene(filesDeleted)
+	story.Title(filesDeleted)
 	files := []string{dbPath, snapDir + "/" + snap.FileName(1, 8)}
-	for _, segment := range scene.Get(m.disk.ReadDir(walDir)) {
+	for _, segment := range play.Get(m.disk.ReadDir(walDir)) {
 		files = append(files, walDir+"/"+segment.Name())
 	}
 	for _, file := range files {
 		m := memberWithFiles()
-		scene.Must(m.log.Purge())
+		play.Must(m.log.Purge())
 		must(m.log.Close())
 
 		before := m.directory()

@@ -61,7 +61,7 @@ func playRead(story lang.Story) error {
 }
 
 func showReplaced(story lang.Story) {
-	story.Scene(readReplaced)
+	story.Title(readReplaced)
 	m := newMember(0, largeSegment)
 	must(m.startWith(1))
 	story.Draw("saved", replayOf(m.segment().Seen), isSaved.With(1))
@@ -79,7 +79,7 @@ func showReplaced(story lang.Story) {
 
 // showRepair damages a log as described by d, and shows the results of ReadAll and then of Repair.
 func showRepair(story lang.Story, headline lang.Text, name string, d damage) {
-	story.Scene(headline)
+	story.Title(headline)
 	m := memberWith(d)
 	m.showReadAll(story)
 	f := d.frame(m, name, 0)
@@ -97,7 +97,7 @@ func showRepair(story lang.Story, headline lang.Text, name string, d damage) {
 // showLost shows a log that ReadAll accepts as intact, although the log is missing an entry that the
 // database has already applied.
 func showLost(story lang.Story, d damage) {
-	story.Scene(readLost)
+	story.Title(readLost)
 	m := memberWith(d)
 	m.showReadAll(story)
 
@@ -112,7 +112,7 @@ func showLost(story lang.Story, d damage) {
 // showLength shows how ReadAll handles a corrupt length field. It also prints a message if ReadAll
 // allocates a huge buffer, which happens only if someone has changed the decoder to trust the field.
 func showLength(story lang.Story, headline lang.Text, name string, d damage) {
-	story.Scene(headline)
+	story.Title(headline)
 	m := memberWith(d)
 
 	var before, after runtime.MemStats

@@ -22,7 +22,7 @@ var (
 
 // playCreate shows that a power failure during Create leaves either a complete log or none at all.
 func playCreate(story lang.Story) error {
-	story.Scene(createCalls)
+	story.Title(createCalls)
 	creating := powerCuts{
 		segmentBytes: largeSegment,
 		before:       (*member).start,
@@ -31,7 +31,7 @@ func playCreate(story lang.Story) error {
 	}
 	must(creating.show(story))
 
-	story.Scene(createAgain)
+	story.Title(createAgain)
 	m := newMember(0, largeSegment)
 	must(m.startWith(0))
 	must(m.showRecords(story))
@@ -76,7 +76,7 @@ var snapshot7 = walpb.Snapshot{Index: 7, Term: 1}
 
 // playOpen shows which segments Open chooses, and what happens if they are locked or missing.
 func playOpen(story lang.Story) error {
-	story.Scene(openFiles)
+	story.Title(openFiles)
 	m := newMember(0, smallSegment)
 	must(m.startWith(5))
 	must(m.log.SaveSnapshot(snapshotAt(7)))
@@ -93,18 +93,18 @@ func playOpen(story lang.Story) error {
 		story.Draw(frame, m.directory().since(stopped).gives(function, text, false), sentence)
 	}
 
-	story.Scene(openAt)
+	story.Title(openAt)
 	w, opened, err := openAndWatch(m)
 	must(err)
 	story.Show("Open:        %v", opened)
 	show("opened", "Save", result("ok", w.Save(committed(11), nil)), isOpened)
 	show("read", "ReadAll", result(readAll(w)), isRead)
 
-	story.Scene(openSecond)
+	story.Title(openSecond)
 	show("second", "Open", result(readFrom(m.wal.Open, snapshot7)), isLockedOut)
 	show("beside", "OpenForRead", result(readFrom(m.wal.OpenForRead, snapshot7)), readsUnlocked)
 
-	story.Scene(openGap)
+	story.Title(openGap)
 	must(w.Close())
 	must(m.disk.Remove(walDir + "/0000000000000002-0000000000000008.wal"))
 	show("gap", "Open", result(readFrom(m.wal.Open, snapshot7)), hasGap)
@@ -152,7 +152,7 @@ var (
 // playCut shows that starting a new segment is safe against power failures. It then shows that old
 // segments are purged only after a snapshot has been saved.
 func playCut(story lang.Story) error {
-	story.Scene(cutCalls)
+	story.Title(cutCalls)
 	cutting := powerCuts{
 		segmentBytes: smallSegment,
 		before:       func(m *member) error { return m.startWith(2) },
@@ -166,18 +166,18 @@ func playCut(story lang.Story) error {
 	}
 	must(cutting.show(story))
 
-	story.Scene(cutPurge)
+	story.Title(cutPurge)
 	m := newMember(0, smallSegment)
 	must(m.startWith(10))
 	must(m.showRecords(story))
-	scene.Must(m.log.Purge())
+	play.Must(m.log.Purge())
 	story.Show("left without a snapshot: %s", m.list(walDir))
 	story.Draw("locked", m.directory(), keepsLocked)
 
 	must(m.log.SaveSnapshot(snapshotAt(8)))
 	released := m.directory()
 	story.Draw("released", released, isReleased)
-	scene.Must(m.log.Purge())
+	play.Must(m.log.Purge())
 	story.Show("left with snapshot 8:    %s", m.list(walDir))
 	story.Draw("purged", m.directory().since(released), isPurged)
 	return nil

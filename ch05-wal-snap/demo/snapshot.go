@@ -34,7 +34,7 @@ const dbPath = snapDir + "/db"
 // playSnapshot shows which snapshot a restart uses after a power failure, after damage to a
 // snapshot file, and after a crash in the middle of installing a snapshot from the leader.
 func playSnapshot(story lang.Story) error {
-	story.Scene(snapshotOwn)
+	story.Title(snapshotOwn)
 	saving := powerCuts{
 		segmentBytes: largeSegment,
 		before:       startWithSnapshot,
@@ -43,7 +43,7 @@ func playSnapshot(story lang.Story) error {
 	}
 	must(saving.show(story))
 
-	story.Scene(snapshotBroken)
+	story.Title(snapshotBroken)
 	m, _, err := saving.run(0, -1)
 	must(err)
 	const firstDataByte = 10
@@ -52,7 +52,7 @@ func playSnapshot(story lang.Story) error {
 	must(err)
 	story.Draw("broken", m.directory().gives("", found, false), isSetAside)
 
-	story.Scene(snapshotReceived)
+	story.Title(snapshotReceived)
 	must(receiveSnapshot(m, 9))
 	story.Draw("received", m.directory(), isReceived)
 	found, index, err := showRestart(story, m)

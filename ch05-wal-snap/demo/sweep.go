@@ -27,7 +27,7 @@ var (
 
 // playTear shows that a member can restart no matter where a power failure cuts off its log.
 func playTear(story lang.Story) error {
-	story.Scene(tearAll)
+	story.Title(tearAll)
 	const firstSave = 64 // the bytes before this offset are synced by Create, so they cannot be torn
 	for _, f := range sweep(story, "cut", firstSave, func(rest []byte) { clear(rest) }) {
 		check(f.Restart.Verdict != refuses, "a member starts after every power failure")
@@ -37,7 +37,7 @@ func playTear(story lang.Story) error {
 
 // playFlip shows that a flipped bit never makes a member lose an entry without noticing.
 func playFlip(story lang.Story) error {
-	story.Scene(flipAll)
+	story.Title(flipAll)
 	for _, f := range sweep(story, "flip", 0, func(rest []byte) { rest[0] ^= 1 }) {
 		check(!f.Restart.Lost, "no flipped bit costs an entry unnoticed")
 	}

@@ -43,7 +43,7 @@ func playBackend(story lang.Story) error {
 		picture.draw(name, read, sentence)
 	}
 
-	story.Scene(backendBatch)
+	story.Title(backendBatch)
 	s.Commit() // put the empty buckets on disk
 	step("put a=1", batchFirstPut, func() { s.apply("a", "1", lease.NoLease) })
 	step("put b=2", batchSecondPut, func() { s.apply("b", "2", lease.NoLease) })
@@ -58,7 +58,7 @@ func playBackend(story lang.Story) error {
 	old.End()
 	step("commit", batchCaughtUp, s.Commit)
 
-	story.Scene(backendDefrag)
+	story.Title(backendDefrag)
 	s.copyFile("db", filepath.Join(s.dir, backendLeftover))
 	step("delete a", batchDeletes, func() { s.apply("a", "", lease.NoLease) })
 	step("put b=4, compact", batchCompacts, func() {

@@ -46,13 +46,13 @@ func playBbolt(story lang.Story) error {
 	}
 
 	story.Drawing("pages", bboltWords)
-	story.Scene(bboltPages)
+	story.Title(bboltPages)
 	story.Show("page        0  1  2  3  4  5  6  7  8  9  10 11 12 13 14 15 16 17")
 	commit(9, bboltFirst)
 	commit(1, bboltCopies)
 	commit(1, bboltReuses)
 
-	story.Scene(bboltReader)
+	story.Title(bboltReader)
 	reader, err := f.Begin(false)
 	must(err)
 	f.draw(story, bboltRead, f.bytes(), reader, bboltBegins)
@@ -62,7 +62,7 @@ func playBbolt(story lang.Story) error {
 	newest := reader.ID() + 2 // there have been two commits since the reader began
 	must(reader.Rollback())
 
-	story.Scene(bboltTorn)
+	story.Title(bboltTorn)
 	image := f.bytes()
 	must(f.Close())
 	metaPage := image[newest%2*pageSize:] // commits alternate between pages 0 and 1

@@ -46,7 +46,7 @@ func playBtree(story lang.Story) error {
 	}
 
 	story.Drawing("btree", btreeWords)
-	story.Scene(btreeCost)
+	story.Title(btreeCost)
 	each := cost("key", 100, byKey)
 	batched := cost("key", 1, byKey)
 	appended := cost("revision", 1, byRevision)

@@ -41,7 +41,7 @@ func playDefrag(story lang.Story) error {
 	}
 	show := func(name string) { story.Show("%-9s  reader: %-15s  copy: %s", name, leasesOf(b), leasesOfCopy(dir)) }
 
-	story.Scene(defragSteps)
+	story.Title(defragSteps)
 	write(func(tx backend.BatchTx) { tx.UnsafeCreateBucket(backend.BucketLease) })
 	for _, key := range []string{"a", "b", "c", "d"} {
 		put(key, "1")

@@ -1,6 +1,6 @@
 // Package demo contains the demos for chapter 6. Each demo, called a scene, is in the file of the
 // same name, and prints what happens as it uses a real store. The helpers for the v2 scenes are in
-// v2.go, and the helpers for the v3 scenes are in storage.go. The tour in tour.go plays a few scenes.
+// v2.go, and the helpers for the v3 scenes are in storage.go. The tour in overview.go plays a few scenes.
 //
 // A scene can also produce a picture for the browser, as a series of frames that hold plain data.
 // The files whose names end in _picture.go build those frames, and JavaScript in final/course/companion
@@ -14,8 +14,8 @@ import (
 	"insideetcd/ch01-intro/support/play"
 )
 
-// Scenes lists the chapter's scenes. The pages in ../book explain them.
-var Scenes = []scene.Scene{
+// All lists the chapter's scenes. The pages in ../book explain them.
+var All = []play.Demo{
 	{
 		Name:    "node",
 		Section: "6.1.1",
@@ -104,7 +104,7 @@ var Scenes = []scene.Scene{
 
 // must and check abort a demo when a call fails or an expectation is not met. They keep error
 // handling from obscuring the calls that the demo is meant to show.
-var must, check = scene.Must, scene.Check
+var must, check = play.Must, play.Check
 
 // A clock is a fake clock that counts the seconds since a demo began. It moves only when the demo
 // sets it.

@@ -31,28 +31,28 @@ func playEvent(story lang.Story) error {
 	p := newV2Picture(story, eventFrames, 4)
 	p.members = []v2Member{{store: s}}
 
-	story.Scene(eventWrites)
-	red := scene.Get(s.Set("/app/color", file, "red", permanent))
+	story.Title(eventWrites)
+	red := play.Get(s.Set("/app/color", file, "red", permanent))
 	p.draw("red", "set /app/color", describe(red.Node))
-	blue := scene.Get(s.Set("/app/color", file, "blue", permanent))
+	blue := play.Get(s.Set("/app/color", file, "blue", permanent))
 	p.draw("blue", "set /app/color", describe(blue.Node))
-	deleted := scene.Get(s.Delete("/app", dir, recursive))
+	deleted := play.Get(s.Delete("/app", dir, recursive))
 	p.draw("delete", "delete /app", describe(deleted.Node))
 
 	for _, e := range []*v2store.Event{red, blue, deleted} {
 		story.Show("event %d: %s", e.Index(), e.Action)
-		story.Show("  node     %s", scene.Get(json.Marshal(e.Node)))
+		story.Show("  node     %s", play.Get(json.Marshal(e.Node)))
 		if e.PrevNode != nil {
-			story.Show("  prevNode %s", scene.Get(json.Marshal(e.PrevNode)))
+			story.Show("  prevNode %s", play.Get(json.Marshal(e.PrevNode)))
 		}
 	}
 
-	story.Scene(eventHistory)
+	story.Title(eventHistory)
 	if err := watchThePast(p, s, "from"); err != nil {
 		return err
 	}
 
-	story.Scene(eventRing)
+	story.Title(eventRing)
 	if err := writeOften(s, 999); err != nil {
 		return err
 	}

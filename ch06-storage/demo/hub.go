@@ -29,7 +29,7 @@ func playHub(story lang.Story) error {
 }
 
 func showReceivers(p *v2Picture) error {
-	p.Scene(hubPaths)
+	p.Title(hubPaths)
 	s := v2store.New()
 	p.members = []v2Member{{store: s}}
 	p.watchers = []*v2Watcher{
@@ -72,7 +72,7 @@ func showReceivers(p *v2Picture) error {
 }
 
 func showSlowClient(p *v2Picture) error {
-	p.Scene(hubSlow)
+	p.Title(hubSlow)
 	s := v2store.New()
 	source, err := s.Watch("/n", exact, stream, 0)
 	if err != nil {

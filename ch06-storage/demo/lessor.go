@@ -30,17 +30,17 @@ var (
 // checkpoints, which record the lease's remaining time in the Raft log.
 func playLessor(story lang.Story) error {
 	story.Drawing("leases", leaseWords)
-	story.Scene(lessorChange)
+	story.Title(lessorChange)
 	if err := showChangeOfLeader(story); err != nil {
 		return err
 	}
 
-	story.Scene(lessorLong)
+	story.Title(lessorLong)
 	if err := showLongLease(story, false); err != nil {
 		return err
 	}
 
-	story.Scene(lessorCheckpoints)
+	story.Title(lessorCheckpoints)
 	return showLongLease(story, true)
 }
 

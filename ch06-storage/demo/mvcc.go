@@ -31,7 +31,7 @@ func playMVCC(story lang.Story) error {
 	defer s.remove()
 
 	story.Drawing("keyindex", historyWords)
-	story.Scene(mvccWrites)
+	story.Title(mvccWrites)
 	txn := s.Write()
 	txn.Put([]byte("color"), []byte("red"), 0)
 	txn.Put([]byte("size"), []byte("S"), 0)
@@ -59,7 +59,7 @@ func playMVCC(story lang.Story) error {
 		story.Draw(fmt.Sprint("read ", rev), frame, reads.With(rev, s.pairs(rev)))
 	}
 
-	story.Scene(mvccCrash)
+	story.Title(mvccCrash)
 	showState(story, s, "before")
 	story.Draw("before crash", historyOf(s, saved, 0), isAhead)
 	s.restart()
@@ -84,7 +84,7 @@ func playMVCC(story lang.Story) error {
 			continue // only the last two compactions are printed
 		}
 
-		story.Scene(mvccCompact, rev)
+		story.Title(mvccCompact, rev)
 		_, err := s.Range(interval.All(), mvcc.RangeOptions{Rev: rev - 1})
 		story.Show("read at %d: %v", rev-1, err)
 		showKeyIndex(story, s)

@@ -29,7 +29,7 @@ func playNode(story lang.Story) error {
 	p := newV2Picture(story, nodeFrames, 0)
 	p.members = []v2Member{{store: s}}
 
-	story.Scene(nodeTree)
+	story.Title(nodeTree)
 	p.show("host", "set /app/db/host", outcome(s.Set("/app/db/host", file, "h1", permanent)))
 	p.show("owner", "set /app/owner", outcome(s.Set("/app/owner", file, "none", permanent)))
 	p.show("note", "set /app/_note", outcome(s.Set("/app/_note", file, "hi", permanent)))
@@ -43,7 +43,7 @@ func playNode(story lang.Story) error {
 	p.Missing = "/app/owner/x"
 	p.show("below", "get /app/owner/x", outcome(s.Get("/app/owner/x", exact)))
 
-	story.Scene(nodeSwap)
+	story.Title(nodeSwap)
 	for _, client := range []string{"A", "B"} {
 		e, err := s.CompareAndSwap("/app/owner", "", 2, client, permanent)
 		p.Client = v2Client{Name: client, Path: "/app/owner", Expected: 2, Won: err == nil}
@@ -51,7 +51,7 @@ func playNode(story lang.Story) error {
 		p.show("swap "+client, client+": swap if index is 2", outcome(e, err))
 	}
 
-	story.Scene(nodeTTL)
+	story.Title(nodeTTL)
 	if _, err := s.Set("/session", file, "A", until(5)); err != nil {
 		return err
 	}

@@ -37,7 +37,7 @@ func playReads(story lang.Story) error {
 		story.Show("%-20s  count %4d  records %4d  bytes %6d", name, res.Count, counter.records, counter.bytes)
 	}
 
-	story.Scene(readsCost)
+	story.Title(readsCost)
 	read("a missing key", interval.Point([]byte("none")), mvcc.RangeOptions{})
 	read("all keys, count only", interval.All(), mvcc.RangeOptions{Count: true})
 	read("one key", interval.Point([]byte("k0007")), mvcc.RangeOptions{})
@@ -45,7 +45,7 @@ func playReads(story lang.Story) error {
 	read("all keys", interval.All(), mvcc.RangeOptions{})
 	must(counted.Close())
 
-	story.Scene(readsLong)
+	story.Title(readsLong)
 	long := s.Read()
 	defer long.End()
 	s.fill(1)

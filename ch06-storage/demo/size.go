@@ -31,7 +31,7 @@ func playSize(story lang.Story) error {
 	compact := func() { s.compact(s.Rev()) }
 
 	story.Drawing("strips", sizeWords)
-	story.Scene(sizeSteps)
+	story.Title(sizeSteps)
 	step("put each key", sizeFilled, func() { s.fill(1) })
 	step("put each key 9 more times", sizeRewritten, func() { s.fill(9) })
 	full := step("delete all keys", sizeDeleted, func() {

@@ -30,7 +30,7 @@ var (
 // playStore shows the kinds of write that the v2 store supports. It then shows that members expire
 // the same keys in the same order, even if their clocks differ or they were restored from a snapshot.
 func playStore(story lang.Story) error {
-	story.Scene(storeWrites)
+	story.Title(storeWrites)
 	s := v2store.New("/0", "/1")
 	p := newV2Picture(story, storeFrames, 12)
 	p.Drawing("v2log", v2Words)
@@ -42,12 +42,12 @@ func playStore(story lang.Story) error {
 	p.show("unique", "create unique in /1/q", outcome(s.Create("/1/q", file, "e", unique, permanent)))
 	p.show("read only", "delete /1", outcome(s.Delete("/1", dir, recursive)))
 
-	story.Scene(storeClocks)
+	story.Title(storeClocks)
 	p.members = nil
 	s1 := competeForLock(p, "S1", 4)
 	competeForLock(p, "S2", 6)
 
-	story.Scene(storeSnapshot)
+	story.Title(storeSnapshot)
 	saved, err := s1.Save()
 	if err != nil {
 		return err
@@ -61,7 +61,7 @@ func playStore(story lang.Story) error {
 	applySync(p, "S3", s3, 5)
 	p.show("expired", "S3 get /1/lock", outcome(s3.Get("/1/lock", exact)))
 
-	story.Scene(storeTies)
+	story.Title(storeTies)
 	showEqualExpiries(p)
 	return nil
 }

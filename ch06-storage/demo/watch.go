@@ -45,7 +45,7 @@ func playWatch(story lang.Story) error {
 	defer w.stream.Close()
 
 	story.Drawing("watchers", watchWords)
-	story.Scene(watchPast)
+	story.Title(watchPast)
 	w.put("a", 1)
 	if err := w.watchFrom(2); err != nil {
 		return err
@@ -55,7 +55,7 @@ func playWatch(story lang.Story) error {
 	w.put("z", 1)
 	w.take()
 
-	story.Scene(watchSlow)
+	story.Title(watchSlow)
 	for range 5 {
 		w.put("a", 1<<20)
 	}
@@ -63,7 +63,7 @@ func playWatch(story lang.Story) error {
 	w.sync()
 	w.take()
 
-	story.Scene(watchCompacted)
+	story.Title(watchCompacted)
 	if _, err := s.Compact(s.Rev()); err != nil {
 		return err
 	}
@@ -74,7 +74,7 @@ func playWatch(story lang.Story) error {
 	w.sync()
 	w.take()
 
-	story.Scene(watchFull)
+	story.Title(watchFull)
 	w.put("a", 4<<20)
 	must(w.watchFrom(2))
 	for range 2 {
@@ -82,7 +82,7 @@ func playWatch(story lang.Story) error {
 		w.take()
 	}
 
-	story.Scene(watchSnapshot)
+	story.Title(watchSnapshot)
 	showSnapshot(story)
 	return nil
 }

@@ -33,7 +33,7 @@ func v2Film(story lang.Story, m machine) *film {
 	f := newFilm(story, "applyv2", v2Words, v2Captions)
 	f.observe = func() facts {
 		state := m.observe()
-		addLeaves(state, scene.Get(m.Tree().Get("/", true)).Node)
+		addLeaves(state, play.Get(m.Tree().Get("/", true)).Node)
 		return state
 	}
 	f.begin()

@@ -45,7 +45,7 @@ func permissions(story lang.Story, m machine) error {
 		{AuthUserGrantRole: writer},
 		{AuthEnable: &pb.AuthEnableRequest{}},
 	} {
-		scene.Must(m.commit(r.MarshalVTStrict).Err)
+		play.Must(m.commit(r.MarshalVTStrict).Err)
 	}
 
 	m.film = authFilm(story, m)
@@ -55,16 +55,16 @@ func permissions(story lang.Story, m machine) error {
 	}
 	tellPut := func() { m.tell(story, fmt.Sprintf("app, auth revision %d: put a", put.Header.AuthRevision), put) }
 
-	story.Scene(revoking)
+	story.Title(revoking)
 	tellPut()
 	m.tell(story, "root: revoke the role of app", &pb.InternalRaftRequest{
 		Header: header("root"), AuthUserRevokeRole: &pb.AuthUserRevokeRoleRequest{Name: "app", Role: "writer"},
 	})
 	tellPut()
 
-	story.Scene(peeking)
+	story.Title(peeking)
 	regrant := &pb.InternalRaftRequest{Header: header("root"), AuthUserGrantRole: writer}
-	scene.Must(m.commit(regrant.MarshalVTStrict).Err)
+	play.Must(m.commit(regrant.MarshalVTStrict).Err)
 	m.film.notes["header"] = regrant.Header
 	m.film.next("OK")
 
@@ -85,19 +85,19 @@ func permissions(story lang.Story, m machine) error {
 		m.film.next("OK, prev_kv=" + string(resp.Responses[0].Put.PrevKv.Value()))
 	}
 
-	story.Scene(replaying)
+	story.Title(replaying)
 	entry := &pb.InternalRaftRequest{Header: header("root"), AuthRoleGrantPermission: mayWrite}
 	index := m.Applied().Index + 1
 
 	// Simulate the crash by doing only the auth store's part of the entry.
-	scene.Must(m.Accounts().RoleGrantPermission(auth.At{Index: index}, mayWrite))
+	play.Must(m.Accounts().RoleGrantPermission(auth.At{Index: index}, mayWrite))
 	put.Header = header("app") // the auth revision that the other members have after this entry
 	story.Show("crash in entry %d: consistent index=%d  auth revision=%d",
 		index, m.Backend().ConsistentIndex(), m.Accounts().Revision())
 	m.film.notes["index"] = index
 	m.film.next("")
 
-	scene.Must(m.commit(entry.MarshalVTStrict).Err)
+	play.Must(m.commit(entry.MarshalVTStrict).Err)
 	story.Show("after the replay: auth revision=%d", m.Accounts().Revision())
 	m.film.next("")
 	tellPut()

@@ -12,7 +12,7 @@ import (
 func authFilm(story lang.Story, m machine) *film {
 	f := newFilm(story, "checks", authWords, authCaptions)
 	f.observe = func() facts {
-		granted := scene.Get(m.Accounts().RolePermissions("writer"))[0]
+		granted := play.Get(m.Accounts().RolePermissions("writer"))[0]
 
 		state := m.observe()
 		state["refusals"] = []string{auth.ErrAuthOldRevision.Error(), auth.ErrPermissionDenied.Error()}

@@ -17,7 +17,7 @@ var fallingBehind = lang.Text{
 // leader's log, and the second time from a snapshot.
 func behind(story lang.Story, g *group) error {
 	const every, kept = 20, 10
-	story.Scene(fallingBehind, every, kept)
+	story.Title(fallingBehind, every, kept)
 	for _, m := range g.m {
 		m.cfg.SnapshotCount = every
 		m.cfg.SnapshotCatchUpEntries = kept
@@ -35,7 +35,7 @@ func behind(story lang.Story, g *group) error {
 		time.Sleep(time.Second)
 		g.Stop("m3")
 		for i := range puts {
-			scene.Must(m1.put("k", fmt.Sprint(i+1)))
+			play.Must(m1.put("k", fmt.Sprint(i+1)))
 			time.Sleep(time.Millisecond)
 		}
 		lag := lagOf(m1, m3)
@@ -46,7 +46,7 @@ func behind(story lang.Story, g *group) error {
 		lag["installed"] = installed
 		story.Draw(fmt.Sprint("receives ", puts), lag, catchesUp)
 		story.Show("m3 misses %3d puts: snapshots installed=%d  get k=%s", puts, installed, m3.get(serializable))
-		scene.Check((installed > 0) == (puts > kept), "only a member behind the kept entries needs a snapshot")
+		play.Check((installed > 0) == (puts > kept), "only a member behind the kept entries needs a snapshot")
 	}
 	return nil
 }

@@ -9,8 +9,8 @@ import (
 func lagOf(leader, follower *member) facts {
 	log := leader.RaftStorage()
 	return facts{
-		"first":    scene.Get(log.FirstIndex()),
-		"snapshot": scene.Get(log.Snapshot()).Metadata.Index,
+		"first":    play.Get(log.FirstIndex()),
+		"snapshot": play.Get(log.Snapshot()).Metadata.Index,
 		"leader":   leader.AppliedIndex(),
 		"follower": follower.AppliedIndex(),
 	}

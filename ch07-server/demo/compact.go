@@ -15,7 +15,7 @@ var leasing = lang.Text{
 // new revision.
 func compact(story lang.Story, m machine) error {
 	m.film = revisionsFilm(story, m, compactCaptions)
-	story.Scene(leasing)
+	story.Title(leasing)
 	m.tell(story, "grant lease 7", &pb.InternalRaftRequest{LeaseGrant: &pb.LeaseGrantRequest{ID: 7, TTL: 60}})
 	for _, key := range []string{"a", "b"} {
 		put := &pb.PutRequest{Key: []byte(key), Lease: 7}
@@ -26,6 +26,6 @@ func compact(story lang.Story, m machine) error {
 	compaction := &pb.InternalRaftRequest{Compaction: &pb.CompactionRequest{Revision: 4}}
 	m.tell(story, "compact at 4", compaction)
 	m.tell(story, "compact at 4", compaction)
-	scene.Check(m.KV().Rev() == 4, "a revocation creates one revision, and a grant or a compaction creates none")
+	play.Check(m.KV().Rev() == 4, "a revocation creates one revision, and a grant or a compaction creates none")
 	return nil
 }

@@ -1,7 +1,7 @@
 // Package demo contains the scenes of chapter 7, which are short demonstrations that run real code,
 // and the tour that plays a few of them in sequence.
 //
-// The scenes are listed in scenes.go, and each has a file of its own. They get a single member or a
+// The scenes are listed in demos.go, and each has a file of its own. They get a single member or a
 // bare state machine from setup.go, or a whole cluster from group.go. The file picture.go and those
 // that end in _picture.go draw the scenes for the browser.
 package demo
@@ -13,9 +13,9 @@ import (
 	"insideetcd/ch01-intro/support/play"
 )
 
-// Scenes lists the chapter's scenes (runnable demos). The guided code walks in the book directory
+// All lists the chapter's scenes (runnable demos). The guided code walks in the book directory
 // explain them.
-var Scenes = []scene.Scene{
+var All = []play.Demo{
 	{Name: "ready", Section: "7.1", Play: withMember(ready),
 		About: lang.Text{EN: "a single member says OK only after the sync", ZH: "單一成員在落盤之後才回覆OK"}},
 	{Name: "slowdisk", Section: "7.1", Play: withGroup(3, slowDisk),
@@ -52,14 +52,14 @@ var Scenes = []scene.Scene{
 
 // withDir wraps a demo function so that it receives an empty temporary directory, which is removed
 // afterward.
-func withDir(play func(lang.Story, string) error) func(lang.Story) error {
+func withDir(run func(lang.Story, string) error) func(lang.Story) error {
 	return func(story lang.Story) error {
 		dir, err := os.MkdirTemp("", "ch07-scene-")
 		if err != nil {
 			return err
 		}
 		defer os.RemoveAll(dir)
-		return play(story, dir)
+		return run(story, dir)
 	}
 }
 

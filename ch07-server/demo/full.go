@@ -47,7 +47,7 @@ func full(story lang.Story, m *member) error {
 		film.next(response)
 	}
 
-	story.Scene(filling, quotaBytes/mib)
+	story.Title(filling, quotaBytes/mib)
 	tell("put k one", outcome(m.put("k", "one")))
 	tell("put big, often", outcome(fill(m)))
 	tell("get k", m.get(linearizable))
@@ -65,7 +65,7 @@ func full(story lang.Story, m *member) error {
 	})
 	tell("nested put big", outcome(err))
 
-	story.Scene(freeing)
+	story.Title(freeing)
 	_, err = m.DeleteRange(ctx, &pb.DeleteRangeRequest{Key: []byte("big")})
 	tell("delete big", outcome(err))
 	_, err = m.Compact(ctx, &pb.CompactionRequest{Revision: m.KV().Rev(), Physical: true})
@@ -78,15 +78,15 @@ func full(story lang.Story, m *member) error {
 	tell("disarm", outcome(err))
 	tell("put k two", outcome(m.put("k", "two")))
 
-	story.Scene(corrupting)
+	story.Title(corrupting)
 	_, err = m.Alarm(ctx, &pb.AlarmRequest{
 		Action: pb.AlarmRequest_ACTIVATE, MemberID: uint64(m.ID()), Alarm: pb.AlarmType_CORRUPT,
 	})
-	scene.Must(err)
+	play.Must(err)
 	_, err = m.DeleteRange(ctx, &pb.DeleteRangeRequest{Key: []byte("k")})
 	tell("delete k", outcome(err))
 	tell("get k", m.get(linearizable))
-	scene.Check(err != nil, "CORRUPT refuses deletes too")
+	play.Check(err != nil, "CORRUPT refuses deletes too")
 	return nil
 }
 

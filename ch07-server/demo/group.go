@@ -23,7 +23,7 @@ type group struct {
 
 // withGroup wraps a demo function so that it receives a cluster of n members, none of which has been
 // started.
-func withGroup(n int, play func(lang.Story, *group) error) func(lang.Story) error {
+func withGroup(n int, run func(lang.Story, *group) error) func(lang.Story) error {
 	return withDir(func(story lang.Story, dir string) error {
 		g := &group{Cluster: servertest.New(), dir: dir, m: map[string]*member{}}
 		defer g.Close()
@@ -33,7 +33,7 @@ func withGroup(n int, play func(lang.Story, *group) error) func(lang.Story) erro
 		for _, name := range g.names {
 			g.configure(name, g.names)
 		}
-		return play(story, g)
+		return run(story, g)
 	})
 }
 
@@ -53,11 +53,11 @@ func (g *group) configure(name string, all []string) *member {
 func (g *group) run(names ...string) {
 	for _, name := range names {
 		s, err := g.Start(g.m[name].cfg)
-		scene.Must(err)
+		play.Must(err)
 		g.m[name].EtcdServer = s
 	}
 	for _, name := range names {
-		scene.Must(g.m[name].awaitReady())
+		play.Must(g.m[name].awaitReady())
 	}
 
 	m1 := g.m["m1"]
@@ -76,7 +76,7 @@ func (g *group) run(names ...string) {
 func until(what string, holds func() bool) {
 	deadline := time.Now().Add(20 * time.Second)
 	for !holds() {
-		scene.Check(time.Now().Before(deadline), what)
+		play.Check(time.Now().Before(deadline), what)
 		time.Sleep(5 * time.Millisecond)
 	}
 }

@@ -41,16 +41,16 @@ func handlers(story lang.Story, m *member) error {
 	clients.Handle("/", etcdhttp.NewHandler(quiet, m))
 	clients.Handle("/v2/", v2http.NewHandler(quiet, m, nil, nil, ctx))
 
-	story.Scene(forPeers)
+	story.Title(forPeers)
 	ask(story, peers, "GET", "/members")
 	ask(story, peers, "GET", "/v2/keys/k")
 
-	story.Scene(forClients)
+	story.Title(forClients)
 	ask(story, clients, "GET", "/version")
 	ask(story, clients, "PUT", "/v2/keys/k?value=one")
 	ask(story, clients, "GET", "/health")
 
-	story.Scene(noMajority)
+	story.Title(noMajority)
 	if _, err := m.AddMember(ctx, *membership.NewMember("", servertest.PeerURLs("m2"), "", nil)); err != nil {
 		return err
 	}

@@ -38,7 +38,7 @@ func members(story lang.Story, m *member) error {
 		film.next(outcome(err))
 	}
 
-	story.Scene(adding)
+	story.Title(adding)
 	applying := m.pauseAt(hop.Applying)
 	response := make(chan error)
 	go func() {
@@ -53,12 +53,12 @@ func members(story lang.Story, m *member) error {
 	tell("add m2", <-response)
 	showMembers(story, m)
 
-	story.Scene(updating)
+	story.Title(updating)
 	_, err := m.UpdateMember(ctx, m2.ID, servertest.PeerURLs("m2-new"))
 	tell("update m2", err)
 	showMembers(story, m)
 
-	story.Scene(removing)
+	story.Title(removing)
 	_, err = m.RemoveMember(ctx, m2.ID)
 	tell("remove m2", err)
 	_, err = m.AddMember(ctx, m2)

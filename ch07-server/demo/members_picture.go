@@ -14,7 +14,7 @@ func observeMembers(m *member) facts {
 	members := facts{}
 	for _, listed := range m.Cluster().Members() {
 		// A member has no name until it has started, so take the name from its address.
-		host := scene.Get(url.Parse(listed.PeerURLs[0]))
+		host := play.Get(url.Parse(listed.PeerURLs[0]))
 		name := strings.TrimSuffix(host.Hostname(), "-new")
 		members[name] = facts{
 			"address": host.Host,

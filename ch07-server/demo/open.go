@@ -28,7 +28,7 @@ var (
 // that has been used before, and one that has lost its log.
 func open(story lang.Story, m *member) error {
 	film := restartFilm(story, m, openCaptions)
-	story.Scene(emptyDir)
+	story.Title(emptyDir)
 	if err := showOpening(story, m, film); err != nil {
 		return err
 	}
@@ -41,14 +41,14 @@ func open(story lang.Story, m *member) error {
 	showKeys(story, m)
 	film.next("OK")
 
-	story.Scene(usedDir)
+	story.Title(usedDir)
 	m.cfg.InitialClusterToken = "another"
 	if err := showOpening(story, m, film); err != nil {
 		return err
 	}
 	showKeys(story, m)
 
-	story.Scene(damagedDir)
+	story.Title(damagedDir)
 	m.stop()
 	if err := os.RemoveAll(m.cfg.WALDir()); err != nil {
 		return err

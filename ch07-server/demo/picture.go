@@ -72,7 +72,7 @@ func (f *film) next(result string) {
 func keysAt(store mvcc.KV, revision int64) []facts {
 	everything := &pb.RangeRequest{Key: []byte{0}, RangeEnd: []byte{0}, Revision: revision}
 	keys := []facts{}
-	for _, kv := range scene.Get(apply.Range(store, everything)).Kvs {
+	for _, kv := range play.Get(apply.Range(store, everything)).Kvs {
 		keys = append(keys, facts{
 			"name":     string(kv.Key()),
 			"value":    string(kv.Value()),

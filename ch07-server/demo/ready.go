@@ -44,7 +44,7 @@ func ready(story lang.Story, m *member) error {
 		drawPaused(story, value, hops, err, early)
 	}
 
-	story.Scene(twoPuts)
+	story.Title(twoPuts)
 	put("one", func() {})
 	put("two", func() {
 		d.OnSync(func() error { return errBroken })

@@ -17,7 +17,7 @@ var replacing = lang.Text{
 // replace runs the demo that replaces a dead member by adding a learner, promoting the learner, and
 // removing the dead member.
 func replace(story lang.Story, g *group) error {
-	story.Scene(replacing)
+	story.Title(replacing)
 	g.run(g.names...)
 	g.Stop("m5")
 	time.Sleep(5200 * time.Millisecond) // a member counts as healthy once it has been connected for 5 s
@@ -38,7 +38,7 @@ func replace(story lang.Story, g *group) error {
 	}
 	_, err = m1.PromoteMember(ctx, m6.ID)
 	tell("promote m6", err)
-	scene.Check(err != nil, "a learner that has not caught up is not promoted")
+	play.Check(err != nil, "a learner that has not caught up is not promoted")
 
 	joining := g.configure("m6", append(g.names, "m6"))
 	joining.cfg.NewCluster = false
@@ -51,6 +51,6 @@ func replace(story lang.Story, g *group) error {
 
 	_, err = m1.RemoveMember(ctx, g.m["m5"].ID())
 	tell("remove m5", err)
-	scene.Check(len(m1.Cluster().VotingMembers()) == 5, "five voters again")
+	play.Check(len(m1.Cluster().VotingMembers()) == 5, "five voters again")
 	return nil
 }

@@ -22,7 +22,7 @@ func restartFilm(story lang.Story, m *member, captions []caption) *film {
 		}
 
 		entries := []facts{}
-		for _, e := range scene.Get(m.RaftStorage().EntriesAfter(0)) {
+		for _, e := range play.Get(m.RaftStorage().EntriesAfter(0)) {
 			label, target := describeEntry(e)
 			entries = append(entries, facts{"index": e.Index, "term": e.Term, "label": label, "target": target})
 		}
@@ -61,7 +61,7 @@ func describeEntry(e raftpb.Entry) (label any, target string) {
 	}
 
 	v3, v2, err := pb.DecodeRaftEntry(e.Data)
-	scene.Must(err)
+	play.Must(err)
 	switch {
 	case v2 == nil:
 		return fmt.Sprintf("put %s\n%s", v3.Put.Key, v3.Put.Value), "v3"

@@ -37,16 +37,16 @@ func restore(story lang.Story, m *member) error {
 		film.next("")
 	}
 
-	story.Scene(backingUp)
-	scene.Must(m.start())
+	story.Title(backingUp)
+	play.Must(m.start())
 	m.putAll("k", "a", "b")
 	tell("backup")
 	saved := m.KV().Rev()
 	m.stop()
 	backup, err := os.ReadFile(m.cfg.BackendPath())
-	scene.Must(err)
+	play.Must(err)
 
-	scene.Must(m.start())
+	play.Must(m.start())
 	m.putAll("k", "c", "d", "e")
 	tell("later")
 	next := m.KV().Rev() + 1
@@ -57,7 +57,7 @@ func restore(story lang.Story, m *member) error {
 		stream := m.NewWatchStream()
 		defer stream.Close()
 		_, err := stream.Watch(interval.Point([]byte("k")), mvcc.WatchOptions{StartRev: next})
-		scene.Must(err)
+		play.Must(err)
 		m.putAll("k", "w", "x", "y", "z")
 		<-stream.Chan()
 		response := stream.Take()[0]
@@ -67,23 +67,23 @@ func restore(story lang.Story, m *member) error {
 		return response
 	}
 
-	story.Scene(restoring)
+	story.Title(restoring)
 	got := resume(0)
 	story.Show("watch from revision %d: no error; %d of 4 puts arrive", next, len(got.Events))
-	scene.Check(len(got.Events) == 1, "the watcher misses three puts")
+	play.Check(len(got.Events) == 1, "the watcher misses three puts")
 
-	story.Scene(bumping)
+	story.Title(bumping)
 	m.cfg.InitialClusterToken = "new"
 	got = resume(saved + 1000)
 	story.Show("watch from revision %d: canceled, compacted at %d", next, got.CompactRevision)
-	scene.Check(got.CompactRevision > next, "the watcher learns that history is missing")
+	play.Check(got.CompactRevision > next, "the watcher learns that history is missing")
 	return nil
 }
 
 // putAll writes each of the values to key in turn.
 func (m *member) putAll(key string, values ...string) {
 	for _, value := range values {
-		scene.Must(m.put(key, value))
+		play.Must(m.put(key, value))
 	}
 }
 
@@ -92,11 +92,11 @@ func (m *member) putAll(key string, values ...string) {
 // version of final/cmd/etcdctl/restore.go, which is part of a program and so cannot be imported.
 func (m *member) restoreFrom(backup []byte, raiseTo int64) {
 	m.stop()
-	scene.Must(os.RemoveAll(m.cfg.WALDir()))
-	scene.Must(os.WriteFile(m.cfg.BackendPath(), backup, 0o600))
+	play.Must(os.RemoveAll(m.cfg.WALDir()))
+	play.Must(os.WriteFile(m.cfg.BackendPath(), backup, 0o600))
 
 	db, err := bolt.Open(m.cfg.BackendPath(), 0o600, &bolt.Options{NoSync: true})
-	scene.Must(err)
+	play.Must(err)
 	err = db.Update(func(tx *bolt.Tx) error {
 		meta := tx.Bucket(backend.BucketMeta.Name())
 		if err := meta.Delete(backend.MetaConsistentIndex); err != nil || raiseTo == 0 {
@@ -108,6 +108,6 @@ func (m *member) restoreFrom(backup []byte, raiseTo int64) {
 		}
 		return meta.Put(backend.MetaScheduledCompactRev, raised)
 	})
-	scene.Must(errors.Join(err, db.Close()))
-	scene.Must(m.start())
+	play.Must(errors.Join(err, db.Close()))
+	play.Must(m.start())
 }

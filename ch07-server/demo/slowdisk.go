@@ -31,7 +31,7 @@ func slowDisk(story lang.Story, g *group) error {
 
 	// The first heartbeat of a term never counts as late. A linearizable read triggers a heartbeat,
 	// which gets that first one out of the way.
-	scene.Must(m1.LinearizableReadNotify(ctx))
+	play.Must(m1.LinearizableReadNotify(ctx))
 	film := slowDiskFilm(story, m1, m2)
 
 	// stall pauses a put on m1 at the given step, and calls the meanwhile function, which must resume
@@ -58,13 +58,13 @@ func slowDisk(story lang.Story, g *group) error {
 		time.Sleep(d)
 	}
 
-	story.Scene(shortSync)
+	story.Title(shortSync)
 	stall(hop.Saving, "failed to send out heartbeat on time", func(resume func()) {
 		keepDiskBusy(100 * time.Millisecond)
 		resume()
 	})
 
-	story.Scene(slowCommit)
+	story.Title(slowCommit)
 	stall(hop.Applying, "apply request took too long", func(resume func()) {
 		batch := m1.Backend().BatchTx()
 		batch.Lock() // a commit holds this lock too
@@ -73,13 +73,13 @@ func slowDisk(story lang.Story, g *group) error {
 		keepDiskBusy(150 * time.Millisecond)
 	})
 
-	story.Scene(longSync)
+	story.Title(longSync)
 	term := m2.Term()
 	stall(hop.Saving, "", func(resume func()) {
 		defer resume()
 		until("an election", func() bool { return m2.Leader() != 0 && m2.Leader() != m1.ID() })
 		story.Show("the others have elected a leader; the term has risen: %t", m2.Term() > term)
 	})
-	scene.Check(m2.Leader() != m1.ID(), "m1 has lost the leadership")
+	play.Check(m2.Leader() != m1.ID(), "m1 has lost the leadership")
 	return nil
 }

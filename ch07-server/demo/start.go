@@ -22,7 +22,7 @@ var (
 // return in the meantime.
 func start(story lang.Story, m *member) error {
 	film := restartFilm(story, m, startCaptions)
-	story.Scene(losing)
+	story.Title(losing)
 	older, err := databaseAfterPut(story, m, film, "one")
 	if err != nil {
 		return err
@@ -34,7 +34,7 @@ func start(story lang.Story, m *member) error {
 		return err
 	}
 
-	story.Scene(catchingUp)
+	story.Title(catchingUp)
 	if err := m.open(); err != nil {
 		return err
 	}

@@ -14,7 +14,7 @@ import (
 	"insideetcd/ch07-server/etcdserver"
 )
 
-var traceScene = lang.Text{
+var traceTitle = lang.Text{
 	EN: "The path of one %s request through one member. Each time is measured from the previous line:",
 	ZH: "一個%s請求在一個成員中的每一步。時間是與前一步的間隔：",
 }
@@ -78,7 +78,7 @@ func trace(story lang.Story, m *member, kind string) error {
 		return err
 	}
 
-	story.Scene(traceScene, kind)
+	story.Title(traceTitle, kind)
 	hops = trail.Follow(hops, call)
 	trail.Print(story, hops)
 	if kind == "put" || kind == "get" { // the other kinds do not form a single chain of steps
@@ -87,8 +87,8 @@ func trace(story lang.Story, m *member, kind string) error {
 	return nil
 }
 
-func traceOf(kind string) scene.Scene {
-	return scene.Scene{
+func traceOf(kind string) play.Demo {
+	return play.Demo{
 		Name:    "trace-" + kind,
 		Section: "7.1",
 		About:   lang.Text{EN: "each step of one " + kind + " request", ZH: "一個" + kind + "請求經過的每一步"},

@@ -32,7 +32,7 @@ func applyV2(story lang.Story, m machine) error {
 		film.next(describeV2(event, res.Err))
 	}
 
-	story.Scene(methods)
+	story.Title(methods)
 	tell("PUT /1/k one", pb.Request{Method: "PUT", Path: "/1/k", Val: "one"})
 	tell("PUT /1/k two, if it is one", pb.Request{Method: "PUT", Path: "/1/k", Val: "two", PrevValue: "one"})
 	tell("POST /1/q job", pb.Request{Method: "POST", Path: "/1/q", Val: "job"})
@@ -41,7 +41,7 @@ func applyV2(story lang.Story, m machine) error {
 	tell("PUT /0/version 3.4.0", pb.Request{Method: "PUT", Path: "/0/version", Val: "3.4.0"})
 	story.Show("cluster version %s, v3 revision %d", m.Cluster().Version(), m.KV().Rev())
 
-	story.Scene(expiring)
+	story.Title(expiring)
 	at := func(second int) int64 { return time.Date(2018, 7, 1, 12, 0, second, 0, time.UTC).UnixNano() }
 	lock := func(owner string, until int64) pb.Request {
 		return pb.Request{Method: "PUT", Path: "/1/lock", Val: owner, PrevExist: new(bool), Expiration: until}

@@ -31,12 +31,12 @@ var (
 func applyV3(story lang.Story, m machine) error {
 	a, b := &pb.PutRequest{Key: []byte("a")}, &pb.PutRequest{Key: []byte("b")}
 	m.film = revisionsFilm(story, m, v3Captions)
-	story.Scene(executing)
+	story.Title(executing)
 	m.tell(story, "put a", &pb.InternalRaftRequest{Put: a})
 	m.tell(story, "txn: put a, put b", txnOf(a, b))
 	m.tell(story, "txn: put a, put b with lease 7", txnOf(a, &pb.PutRequest{Key: b.Key, Lease: 7}))
 
-	story.Scene(competing)
+	story.Title(competing)
 	swap := txnOf(a)
 	swap.Txn.Compare = []*pb.Compare{{
 		Key:         a.Key,
@@ -46,20 +46,20 @@ func applyV3(story lang.Story, m machine) error {
 	m.tell(story, "txn: if mod(a) = 3, put a", swap)
 	m.tell(story, "txn: if mod(a) = 3, put a", swap)
 
-	story.Scene(ranging)
+	story.Title(ranging)
 	found, err := apply.Range(m.KV(), &pb.RangeRequest{Key: a.Key, RangeEnd: []byte{0}, Limit: 1})
-	scene.Must(err)
+	play.Must(err)
 	story.Show("range, limit 1: keys=%d  more=%t  count=%d", len(found.Kvs), found.More, found.Count)
 	m.film.next(outcome(err))
 
-	story.Scene(readingThePast)
+	story.Title(readingThePast)
 	m.tell(story, "compact at 4", &pb.InternalRaftRequest{Compaction: &pb.CompactionRequest{Revision: 4}})
 	whole := txnOf(b)
 	get := &pb.RequestOp{Request: &pb.RequestOp_RequestRange{RequestRange: &pb.RangeRequest{Key: a.Key, Revision: 2}}}
 	whole.Txn.Success = append([]*pb.RequestOp{get}, whole.Txn.Success...)
 	refused := m.tell(story, "txn: get a at revision 2, put b", whole)
 	executed := m.tell(story, "txn: put b", txnOf(b))
-	scene.Check(refused.Err != nil && executed.Err == nil, "the read decides whether the put happens")
+	play.Check(refused.Err != nil && executed.Err == nil, "the read decides whether the put happens")
 	return nil
 }
 

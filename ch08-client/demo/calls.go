@@ -13,11 +13,11 @@ import (
 )
 
 var (
-	tokenScene   = lang.Text{EN: "1. A user who may read only the key a signs in:", ZH: "1. 只能讀取鍵a的使用者登入："}
-	noTokenScene = lang.Text{EN: "2. Calls without a token:", ZH: "2. 不帶token的呼叫："}
-	slowScene    = lang.Text{EN: "1. m3 takes 10 s to apply an entry:", ZH: "1. m3套用一個條目需要10秒："}
-	aloneScene   = lang.Text{EN: "2. m3 is cut off from the other members:", ZH: "2. m3與其他成員之間的網路中斷："}
-	turnsScene   = lang.Text{EN: "One client with three endpoints reads nine times:", ZH: "一個客戶端有三個endpoint，連續讀取九次："}
+	tokenTitle   = lang.Text{EN: "1. A user who may read only the key a signs in:", ZH: "1. 只能讀取鍵a的使用者登入："}
+	noTokenTitle = lang.Text{EN: "2. Calls without a token:", ZH: "2. 不帶token的呼叫："}
+	slowTitle    = lang.Text{EN: "1. m3 takes 10 s to apply an entry:", ZH: "1. m3套用一個條目需要10秒："}
+	aloneTitle   = lang.Text{EN: "2. m3 is cut off from the other members:", ZH: "2. m3與其他成員之間的網路中斷："}
+	turnsTitle   = lang.Text{EN: "One client with three endpoints reads nine times:", ZH: "一個客戶端有三個endpoint，連續讀取九次："}
 
 	putTimesOut = lang.Text{EN: "The client sends a put to member m3, and it times out.", ZH: "客戶端把put發給成員m3，結果逾時了。"}
 	readsLeader = lang.Text{EN: "The client reads the key from the leader, m1.", ZH: "客戶端從Leader m1讀取這個鍵。"}
@@ -29,15 +29,15 @@ func playAuth(c *cluster) {
 	first := c.put(anonymous, "a", "1")
 	last := c.put(anonymous, "b", "secret")
 	for _, name := range []string{"root", "reader"} {
-		scene.Get(anonymous.RoleAdd(c.ctx, name))
-		scene.Get(anonymous.UserAdd(c.ctx, name, "password"))
-		scene.Get(anonymous.UserGrantRole(c.ctx, name, name))
+		play.Get(anonymous.RoleAdd(c.ctx, name))
+		play.Get(anonymous.UserAdd(c.ctx, name, "password"))
+		play.Get(anonymous.UserGrantRole(c.ctx, name, name))
 	}
-	scene.Get(anonymous.RoleGrantPermission(c.ctx, "reader", "a", "", clientv3.PermissionType(clientv3.PermRead)))
-	scene.Get(anonymous.AuthEnable(c.ctx))
+	play.Get(anonymous.RoleGrantPermission(c.ctx, "reader", "a", "", clientv3.PermissionType(clientv3.PermRead)))
+	play.Get(anonymous.AuthEnable(c.ctx))
 
-	c.Scene(tokenScene)
-	token := scene.Get(anonymous.Authenticate(c.ctx, "reader", "password")).Token
+	c.Title(tokenTitle)
+	token := play.Get(anonymous.Authenticate(c.ctx, "reader", "password")).Token
 	c.expect("token:", regexp.MustCompile("[A-Za-z]").ReplaceAllString(token, "x"), ".")
 	reader := c.clientWithToken(token, "reader", "m1")
 	c.expect("get a:", c.get(reader, "a"), "a=1")
@@ -48,7 +48,7 @@ func playAuth(c *cluster) {
 	time.Sleep(6 * time.Minute)
 	c.expect("get a, 6 minutes later:", c.get(reader, "a"), "invalid auth token")
 
-	c.Scene(noTokenScene)
+	c.Title(noTokenTitle)
 	c.expect("put:", errorOf(anonymous.Put(c.ctx, "a", "2")), "empty")
 	c.Show("%-29s %s", "grant a lease:", errorOf(anonymous.Grant(c.ctx, 60)))
 	c.expect("compact:", errorOf(anonymous.Compact(c.ctx, last)), "empty")
@@ -68,13 +68,13 @@ func playTimeout(c *cluster) {
 		draw("m3", "put "+key+"=1", timeoutReply, putTimesOut)
 	}
 
-	c.Scene(slowScene)
+	c.Title(slowTitle)
 	c.slowM3.Store(true)
 	put("a")
 	c.expect("m1  get a:", c.get(m1, "a"), "a=1")
 	draw("m1", "get a", "a=1", readsLeader)
 
-	c.Scene(aloneScene)
+	c.Title(aloneTitle)
 	c.Cut("m3")
 	note := lang.Text{EN: "cut off from m1 and m2", ZH: "與m1、m2斷開"}
 	d.Draw("cut", sequence.Call{From: lane("m3"), Note: note, Lost: "party"}, m3IsCut)
@@ -107,7 +107,7 @@ func playEndpoints(c *cluster) {
 		return counts
 	}
 
-	c.Scene(turnsScene)
+	c.Title(turnsTitle)
 	n := readNine()
 	c.expect("all members respond:", fmt.Sprintf("m1 %d, m2 %d, m3 %d", n["m1"], n["m2"], n["m3"]), "m1 3, m2 3, m3 3")
 

@@ -16,11 +16,11 @@ import (
 )
 
 var (
-	lostResponsesScene = lang.Text{
+	lostResponsesTitle = lang.Text{
 		EN: "1. The response to a write is lost, and then the response to a read:",
 		ZH: "1. 寫入的回覆遺失了，接著讀取的回覆也遺失了：",
 	}
-	lostEventScene = lang.Text{
+	lostEventTitle = lang.Text{
 		EN: "2. A watch's stream breaks while the second event is in flight:",
 		ZH: "2. 第二個事件還沒送達，watch的stream就中斷了：",
 	}
@@ -35,7 +35,7 @@ func playClient(story lang.Story) error {
 }
 
 func (l *lossy) loseResponses(ctx context.Context, c *clientv3.Client) error {
-	l.story.Scene(lostResponsesScene)
+	l.story.Title(lostResponsesTitle)
 	l.loseNext.Store(true)
 	_, err := c.Put(ctx, "a", "1")
 	l.story.Show("Put returns %v", status.Code(err))
@@ -50,7 +50,7 @@ func (l *lossy) loseResponses(ctx context.Context, c *clientv3.Client) error {
 }
 
 func (l *lossy) loseEvent(ctx context.Context, c *clientv3.Client) error {
-	l.story.Scene(lostEventScene)
+	l.story.Title(lostEventTitle)
 	l.picture.begin(l.story)
 	reports := c.Watch(ctx, "b")
 	l.picture.reported(nil)

@@ -35,10 +35,10 @@ type cluster struct {
 }
 
 // inCluster returns a demonstration that starts a simulated cluster with the named members, and then
-// calls play with that cluster.
-func inCluster(play func(*cluster), names ...string) func(lang.Story) error {
+// calls run with that cluster.
+func inCluster(run func(*cluster), names ...string) func(lang.Story) error {
 	return func(story lang.Story) error {
-		dir := scene.Get(os.MkdirTemp("", "ch08-scene-"))
+		dir := play.Get(os.MkdirTemp("", "ch08-scene-"))
 		defer os.RemoveAll(dir)
 		ctx, cancel := context.WithTimeout(context.Background(), 20*time.Minute)
 		defer cancel()
@@ -55,7 +55,7 @@ func inCluster(play func(*cluster), names ...string) func(lang.Story) error {
 		}()
 
 		time.Sleep(10 * time.Second) // wait for the election and the new cluster's first entries
-		play(c)
+		run(c)
 		return nil
 	}
 }
@@ -65,7 +65,7 @@ func (c *cluster) serve(dir, name string, all []string) *grpc.Server {
 	cfg := c.Config(dir, name, all...)
 	cfg.PreVote = true
 	cfg.BcryptCost = 4
-	cfg.TokenProvider = scene.Get(auth.NewTokenProvider("simple", auth.DefaultTokenTTL))
+	cfg.TokenProvider = play.Get(auth.NewTokenProvider("simple", auth.DefaultTokenTTL))
 	if name == "m1" {
 		cfg.ElectionTicks = 5 // so that m1 campaigns first
 	}
@@ -75,10 +75,10 @@ func (c *cluster) serve(dir, name string, all []string) *grpc.Server {
 		}
 	}
 
-	member := scene.Get(c.Start(cfg))
+	member := play.Get(c.Start(cfg))
 	c.names[uint64(member.ID())] = name
 	server := v3rpc.NewServer(member, v3rpc.Options{Logger: cfg.Logger})
-	l := scene.Get(c.Network().Host(name).Listen(name + ":2379"))
+	l := play.Get(c.Network().Host(name).Listen(name + ":2379"))
 	go func() { _ = server.Serve(l) }() // returns when the server is stopped
 	return server
 }
@@ -96,14 +96,14 @@ func (c *cluster) clientWithToken(token, host string, members ...string) *client
 	for _, name := range members {
 		cfg.Endpoints = append(cfg.Endpoints, name+":2379")
 	}
-	client := scene.Get(clientv3.New(cfg))
+	client := play.Get(clientv3.New(cfg))
 	c.clients = append(c.clients, client)
 	return client
 }
 
 // put writes a key and returns the revision of the write.
 func (c *cluster) put(client *clientv3.Client, key, value string, options ...clientv3.OpOption) int64 {
-	return scene.Get(client.Put(c.ctx, key, value, options...)).Header.Revision
+	return play.Get(client.Put(c.ctx, key, value, options...)).Header.Revision
 }
 
 // get reads a key, and describes the result or the failure in words.
@@ -152,7 +152,7 @@ func report(watch clientv3.WatchChan) string {
 // expect prints result after the label what, and fails the demonstration unless result contains want.
 func (c *cluster) expect(what, result, want string) {
 	c.Show("%-29s %s", what, result)
-	scene.Check(strings.Contains(result, want), what+" "+want)
+	play.Check(strings.Contains(result, want), what+" "+want)
 }
 
 // errorOf returns the message of a call's error, or "OK" if there was none.

@@ -33,7 +33,7 @@ func (p *partition) draw(frame string, sentence lang.Text) {
 	p.Members = nil
 	for _, name := range []string{"m1", "m2", "m3"} {
 		observer := c.client("observer", name)
-		status := scene.Get(observer.Status(c.ctx, name+":2379"))
+		status := play.Get(observer.Status(c.ctx, name+":2379"))
 		p.Members = append(p.Members, partitionMember{
 			Store: c.changes(observer)(), Name: name, Term: status.RaftTerm, Leader: c.names[status.Leader],
 		})

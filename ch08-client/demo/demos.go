@@ -1,5 +1,5 @@
 // Package demo contains the demonstrations for chapter 8, which are called scenes, and the narrated tour
-// that plays a few of them (tour.go).
+// that plays a few of them (overview.go).
 //
 // The scenes in protofile.go, grpc_server.go and grpc_client.go introduce gRPC, using the small service in
 // package tinykv. Those in kvserver.go, trace.go, reads.go, client.go, keys.go and failover.go run in real
@@ -13,11 +13,11 @@ import (
 	"insideetcd/ch01-intro/support/play"
 )
 
-// Scenes lists the chapter's demonstrations. The pages in ch08-client/book explain them.
-var Scenes = []scene.Scene{
-	protoFileScene,
-	grpcServerScene,
-	grpcClientScene,
+// All lists the chapter's demonstrations. The pages in ch08-client/book explain them.
+var All = []play.Demo{
+	protoFileDemo,
+	grpcServerDemo,
+	grpcClientDemo,
 	{Name: "kvserver", Section: "8.2.1", Play: playKVServer,
 		About: lang.Text{EN: "which requests reach the log", ZH: "哪些請求會進入日誌"}},
 	{Name: "auth", Section: "8.2.1", Virtual: true, Play: inCluster(playAuth, "m1"),

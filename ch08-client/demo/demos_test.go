@@ -12,7 +12,7 @@ import (
 
 // Each scene checks its own claims as it plays. The test also checks that it leaves no goroutine running.
 func TestEachStepProvesItsSentence(t *testing.T) {
-	for _, s := range []scene.Scene{protoFileScene, grpcServerScene, grpcClientScene} {
+	for _, s := range []play.Demo{protoFileDemo, grpcServerDemo, grpcClientDemo} {
 		t.Run(s.Name, func(t *testing.T) {
 			defer goleak.VerifyNone(t, goleak.IgnoreCurrent())
 			require.NoError(t, s.Play(lang.Story{Out: t.Output()}))

@@ -13,15 +13,15 @@ import (
 )
 
 var (
-	refusedScene = lang.Text{
+	refusedTitle = lang.Text{
 		EN: "1. Job x is added to a queue. The first endpoint refuses the connection:",
 		ZH: "1. 把任務x加入佇列。第一個endpoint不接受連線：",
 	}
-	cutScene = lang.Text{
+	cutTitle = lang.Text{
 		EN: "2. Job y is added, then the queue is read. Each call loses its first response:",
 		ZH: "2. 加入任務y，再讀取佇列。兩次呼叫的第一個回覆都不完整：",
 	}
-	redirectScene = lang.Text{
+	redirectTitle = lang.Text{
 		EN: "3. The endpoint redirects a read to another host:",
 		ZH: "3. endpoint把讀取請求重新導向到另一台主機：",
 	}
@@ -45,18 +45,18 @@ func playFailover(story lang.Story) error {
 			story.Show("job %s: OK", job)
 		}
 
-		story.Scene(refusedScene)
+		story.Title(refusedTitle)
 		f.picture.begin(aClient, lane("e1"), lane("e2"), lane("e3"))
 		add("x", refused)
 
-		story.Scene(cutScene)
+		story.Title(cutTitle)
 		add("y", responseCut)
 		f.call, f.next = "read", responseCut
 		if err := showQueue(ctx, story, keys); err != nil {
 			return err
 		}
 
-		story.Scene(redirectScene)
+		story.Title(redirectTitle)
 		f.picture.begin(aClient, lane("e1"), lane("e2"), lane("e3"), lane(otherHost))
 		f.call, f.next = "redirect", redirected
 		return showQueue(ctx, story, keys)

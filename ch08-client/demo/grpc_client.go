@@ -21,17 +21,17 @@ import (
 	pb "insideetcd/ch08-client/demo/tinykvpb"
 )
 
-// grpcClientScene shows how a gRPC client calls each of the four kinds of method (book §8.1.3):
+// grpcClientDemo shows how a gRPC client calls each of the four kinds of method (book §8.1.3):
 //
 //	go run ./ch08-client grpc-client
 //
 // It uses the generated client, NewKVClient in tinykvpb/tinykv_grpc.pb.go. Package clientv3 is built on
 // generated clients like this one, and adds multiple endpoints, retries, auth tokens, and watches that
 // survive a broken stream.
-var grpcClientScene = scene.Scene{
+var grpcClientDemo = play.Demo{
 	Name: "grpc-client", Section: "8.1.3",
 	About: lang.Text{EN: "how a gRPC client calls the four kinds of methods", ZH: "gRPC客戶端如何呼叫四種方法"},
-	Play: scene.PlaySteps(clientSteps, lang.Text{
+	Play: play.Steps(clientSteps, lang.Text{
 		EN: `In etcd: the connection is made by New in ch08-client/clientv3/client.go.
 Step 5 corresponds to watchStream in ch08-client/clientv3/watch_stream.go.
 Try next: start a real server with go run ./final/cmd/etcd -data-dir /tmp/demo.etcd, and call it with the
@@ -42,7 +42,7 @@ ch08-client/v3rpc/stub中產生的客戶端呼叫它。`,
 	}),
 }
 
-var clientSteps = []scene.Step{
+var clientSteps = []play.Step{
 	{Run: firstCallConnects, Proves: lang.Text{
 		EN: "NewClient does not connect. The first call does.",
 		ZH: "NewClient不會連線，第一次呼叫時才連線。",
@@ -90,7 +90,7 @@ func firstCallConnects() (seen []string, err error) {
 	conn.WaitForStateChange(context.Background(), connectivity.Connecting) // it may not be Ready yet
 	after := conn.GetState()
 	seen = append(seen, fmt.Sprintf("after NewClient: %v; after the first call: %v", before, after))
-	return seen, scene.Expect(before == connectivity.Idle && after == connectivity.Ready, "%v, then %v", before, after)
+	return seen, play.Expect(before == connectivity.Idle && after == connectivity.Ready, "%v, then %v", before, after)
 }
 
 // newClient starts a new server and returns a client for it. The returned function shuts both down.
@@ -119,7 +119,7 @@ func unary() (seen []string, err error) {
 	seen = append(seen, fmt.Sprintf("Put hello=world → revision %d", put.Revision),
 		fmt.Sprintf("Get hello       → %s", got.Value),
 		fmt.Sprintf("Get nothing     → %v: %s", status.Code(err), status.Convert(err).Message()))
-	return seen, scene.Expect(got.Value == "world" && status.Code(err) == codes.NotFound, "%v, %v", got, err)
+	return seen, play.Expect(got.Value == "world" && status.Code(err) == codes.NotFound, "%v, %v", got, err)
 }
 
 func serverStream() (seen []string, err error) {
@@ -136,7 +136,7 @@ func serverStream() (seen []string, err error) {
 		return seen, err
 	}
 	seen = append(seen, fmt.Sprintf("Snapshot → %v", keys))
-	return seen, scene.Expect(slices.Equal(keys, []string{"a", "b", "c"}), "received %q", keys)
+	return seen, play.Expect(slices.Equal(keys, []string{"a", "b", "c"}), "received %q", keys)
 }
 
 // receiveAll returns the keys in a snapshot. If the stream fails, it returns the keys received so far
@@ -176,7 +176,7 @@ func clientStream() (seen []string, err error) {
 		return seen, err
 	}
 	seen = append(seen, fmt.Sprintf("sent 1000 keys, one response: %d stored", response.Stored))
-	return seen, scene.Expect(response.Stored == 1000, "%d were stored", response.Stored)
+	return seen, play.Expect(response.Stored == 1000, "%d were stored", response.Stored)
 }
 
 func bothWays() (seen []string, err error) {
@@ -206,7 +206,7 @@ func bothWays() (seen []string, err error) {
 		seen = append(seen, fmt.Sprintf("sent: watch %s; received: created %s; received: %s=%s at revision %d",
 			key, created.GetCreated(), changed.GetKey(), changed.GetValue(), changed.GetRevision()))
 		matches := created.GetCreated() == key && changed.GetKey() == key
-		if err := scene.Expect(matches, "%v, %v", created, event); err != nil {
+		if err := play.Expect(matches, "%v, %v", created, event); err != nil {
 			return seen, err
 		}
 	}
@@ -216,7 +216,7 @@ func bothWays() (seen []string, err error) {
 	}
 	_, err = watch.Recv()
 	seen = append(seen, fmt.Sprintf("closed our side: %v", err))
-	return seen, scene.Expect(errors.Is(err, io.EOF), "the stream ends with %v", err)
+	return seen, play.Expect(errors.Is(err, io.EOF), "the stream ends with %v", err)
 }
 
 func sharedConnection() (seen []string, err error) {
@@ -249,7 +249,7 @@ func sharedConnection() (seen []string, err error) {
 		}
 	}
 	seen = append(seen, fmt.Sprintf("%d open watches and %d Gets: %d connection", watches, gets, connections.Load()))
-	return seen, scene.Expect(connections.Load() == 1, "%d connections", connections.Load())
+	return seen, play.Expect(connections.Load() == 1, "%d connections", connections.Load())
 }
 
 // stopping simulates a server that is shutting down. Its Snapshot method fails after sending one key.
@@ -269,5 +269,5 @@ func failsHalfway() (seen []string, err error) {
 	defer closeConn()
 	keys, err := receiveAll(kv)
 	seen = append(seen, fmt.Sprintf("Snapshot → %v, status %v", keys, status.Code(err)))
-	return seen, scene.Expect(err != nil, "an incomplete snapshot was mistaken for a complete one")
+	return seen, play.Expect(err != nil, "an incomplete snapshot was mistaken for a complete one")
 }

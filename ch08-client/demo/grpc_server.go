@@ -18,16 +18,16 @@ import (
 	pb "insideetcd/ch08-client/demo/tinykvpb"
 )
 
-// grpcServerScene shows how a gRPC server calls the methods of a service (book §8.1.2):
+// grpcServerDemo shows how a gRPC server calls the methods of a service (book §8.1.2):
 //
 //	go run ./ch08-client grpc-server
 //
 // Read the methods first, in tinykv/server.go and tinykv/watch.go. Their counterpart in etcd is kvServer
 // (ch08-client/v3rpc/key.go), which v3rpc.NewServer registers along with eight other services.
-var grpcServerScene = scene.Scene{
+var grpcServerDemo = play.Demo{
 	Name: "grpc-server", Section: "8.1.2",
 	About: lang.Text{EN: "how a gRPC server calls its methods", ZH: "gRPC伺服器如何呼叫它的方法"},
-	Play: scene.PlaySteps(serverSteps, lang.Text{
+	Play: play.Steps(serverSteps, lang.Text{
 		EN: `In etcd: step 1 corresponds to NewServer in ch08-client/v3rpc/grpc.go,
 and step 4 to Server.StopClients in ch07-server/api/serve/server.go.
 Try next: add "rpc Delete(GetRequest) returns (PutResponse);" to the service KV in
@@ -44,7 +44,7 @@ ch08-client/demo/tinykv/server.go實作它。`,
 	}),
 }
 
-var serverSteps = []scene.Step{
+var serverSteps = []play.Step{
 	{Run: register, Proves: lang.Text{
 		EN: "A server is a value with the methods of the proto file. Registering it gives each method the name that clients call.",
 		ZH: "伺服器是一個實作了proto檔案中各方法的值。註冊之後，客戶端就能用名稱呼叫這些方法。",
@@ -95,7 +95,7 @@ func register() (seen []string, err error) {
 		return seen, err
 	}
 	seen = append(seen, fmt.Sprintf("Put hello=world → revision %d", response.Revision))
-	return seen, scene.Expect(response.Revision == 1, "the first change made revision %d", response.Revision)
+	return seen, play.Expect(response.Revision == 1, "the first change made revision %d", response.Revision)
 }
 
 func notWrittenYet() (seen []string, err error) {
@@ -105,7 +105,7 @@ func notWrittenYet() (seen []string, err error) {
 	defer closeConn()
 	_, err = kv.Put(context.Background(), &pb.PutRequest{Key: "hello"})
 	seen = append(seen, fmt.Sprintf("Put → %v: %s", status.Code(err), status.Convert(err).Message()))
-	return seen, scene.Expect(status.Code(err) == codes.Unimplemented, "Put: %v", err)
+	return seen, play.Expect(status.Code(err) == codes.Unimplemented, "Put: %v", err)
 }
 
 // concurrentServer is a server whose Get blocks until a second Get is running at the same time.
@@ -213,7 +213,7 @@ func twoWaysToStop() (seen []string, err error) {
 	<-gone
 	_, err = watch.Recv()
 	seen = append(seen, fmt.Sprintf("Stop: the watch ends with %v, and GracefulStop returns", status.Code(err)))
-	return seen, scene.Expect(status.Code(err) == codes.Unavailable, "the watch ends with %v", err)
+	return seen, play.Expect(status.Code(err) == codes.Unavailable, "the watch ends with %v", err)
 }
 
 // streamFunc is a fake server stream that passes each response to a function.
@@ -244,5 +244,5 @@ func sendsACopy() (seen []string, err error) {
 		seen = append(seen, "meanwhile: Put a=new, Put b=new")
 		return errors.Join(put("a", "new"), put("b", "new"))
 	}})
-	return seen, errors.Join(err, scene.Expect(last == "old", "the store never had these values together"))
+	return seen, errors.Join(err, play.Expect(last == "old", "the store never had these values together"))
 }

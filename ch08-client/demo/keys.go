@@ -12,11 +12,11 @@ import (
 )
 
 var (
-	callsScene = lang.Text{
+	callsTitle = lang.Text{
 		EN: "1. Create twice, then a conditional Set, a Get and a CreateInOrder:",
 		ZH: "1. 依序呼叫Create兩次、有條件的Set、Get、CreateInOrder：",
 	}
-	watcherScene = lang.Text{
+	watcherTitle = lang.Text{
 		EN: "2. A watcher loses its connection before the first event:",
 		ZH: "2. watcher還沒收到第一個事件，連線就中斷了：",
 	}
@@ -39,7 +39,7 @@ func playKeys(story lang.Story) error {
 			}
 		}
 
-		story.Scene(callsScene)
+		story.Title(callsTitle)
 		n.around = func(r *http.Request, send sender) (*http.Response, error) {
 			picture.sending(showRequest(story, r))
 			return send(r)
@@ -50,7 +50,7 @@ func playKeys(story lang.Story) error {
 		show("get")(keys.Get(ctx, "/a", nil))
 		show("post")(keys.CreateInOrder(ctx, "/jobs", "x", nil))
 
-		story.Scene(watcherScene)
+		story.Title(watcherTitle)
 		picture.Exchange = nil
 		n.around = (&writeDuringWatch{story: story, keys: keys, picture: picture}).around
 		watcher := keys.Watcher("/b", nil)

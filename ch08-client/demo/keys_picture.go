@@ -28,9 +28,9 @@ type v2Picture struct {
 // are neither printed nor affected by the failures that the demonstration injects.
 func newV2Picture(ctx context.Context, story lang.Story, n *network) *v2Picture {
 	cfg := clientv2.Config{Endpoints: []string{"member"}, Transport: n.Transport}
-	observer := clientv2.NewKeysAPI(scene.Get(clientv2.New(cfg)))
+	observer := clientv2.NewKeysAPI(play.Get(clientv2.New(cfg)))
 	stored := func() []sequence.Box {
-		root := scene.Get(observer.Get(ctx, "/", &clientv2.GetOptions{Recursive: true, Sort: true}))
+		root := play.Get(observer.Get(ctx, "/", &clientv2.GetOptions{Recursive: true, Sort: true}))
 		return leaves(root.Node, nil)
 	}
 	return &v2Picture{story: story, stored: stored}
@@ -114,7 +114,7 @@ func (p *keysPicture) sending(line string) {
 func (p *keysPicture) returned(name string, r *clientv2.Response, err error) {
 	sentence := keysSentences[name]
 	if p.poll != nil {
-		p.poll.deliver(int64(scene.Get(r, err).Node.ModifiedIndex))
+		p.poll.deliver(int64(play.Get(r, err).Node.ModifiedIndex))
 		if needed := p.Bands[len(p.Bands)-2].Next; needed < p.poll.From {
 			p.poll.Fates[needed] = "missed"
 			sentence = missesChange
@@ -140,7 +140,7 @@ func (p *keysPicture) returned(name string, r *clientv2.Response, err error) {
 // waiting draws a watch request, given the store's index in the response headers. For the first request,
 // it also draws the loss of the connection.
 func (p *keysPicture) waiting(waitIndex, storeIndex string) {
-	from := cmp.Or(scene.Get(strconv.Atoi(waitIndex)), scene.Get(strconv.Atoi(storeIndex))+1)
+	from := cmp.Or(play.Get(strconv.Atoi(waitIndex)), play.Get(strconv.Atoi(storeIndex))+1)
 	p.poll = p.open("request", "waitIndex="+waitIndex, int64(from))
 	if waitIndex == "0" {
 		p.poll.Header = "X-Etcd-Index: " + storeIndex

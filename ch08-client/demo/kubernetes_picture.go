@@ -29,7 +29,7 @@ func (c *cluster) changes(client *clientv3.Client) board.Source {
 			}
 
 			store.Revision = rev
-			for _, change := range board.Changes(scene.Get(r, err).Kvs...) {
+			for _, change := range board.Changes(play.Get(r, err).Kvs...) {
 				if !slices.Contains(store.Changes, change) {
 					store.Changes = append(store.Changes, change)
 				}

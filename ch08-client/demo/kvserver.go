@@ -15,7 +15,7 @@ import (
 )
 
 var (
-	requestsScene = lang.Text{
+	requestsTitle = lang.Text{
 		EN: "Six requests, the number of log entries that each one adds, and the responses:",
 		ZH: "六個請求、各自在日誌中追加的條目數，以及回覆：",
 	}
@@ -42,7 +42,7 @@ func playKVServer(story lang.Story) error {
 	txn := func(ops ...clientv3.Op) clientv3.Op { return clientv3.OpTxn(nil, ops, nil) }
 
 	return withV3(count, func(ctx context.Context, c *clientv3.Client) error {
-		story.Scene(requestsScene)
+		story.Title(requestsTitle)
 		for _, r := range []struct {
 			name string
 			op   clientv3.Op

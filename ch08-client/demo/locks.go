@@ -12,10 +12,10 @@ import (
 )
 
 var (
-	leaseScene   = lang.Text{EN: "A service attaches its key to a 9 s lease and keeps it alive:", ZH: "一個服務為9秒的租約續約，它的鍵綁定這個租約："}
-	queueScene   = lang.Text{EN: "1. A, B and C call Lock; then A stops renewing its lease:", ZH: "1. A、B、C先後呼叫Lock，接著A不再續約："}
-	expiredScene = lang.Text{EN: "2. C loses its lease while waiting; then B unlocks:", ZH: "2. C還在等待，租約就結束了；接著B解鎖："}
-	stmScene     = lang.Text{EN: "3. An STM appends x to a value; another client writes in between:", ZH: "3. STM在值的後面加上x，另一個客戶端卻搶先寫入："}
+	leaseTitle   = lang.Text{EN: "A service attaches its key to a 9 s lease and keeps it alive:", ZH: "一個服務為9秒的租約續約，它的鍵綁定這個租約："}
+	queueTitle   = lang.Text{EN: "1. A, B and C call Lock; then A stops renewing its lease:", ZH: "1. A、B、C先後呼叫Lock，接著A不再續約："}
+	expiredTitle = lang.Text{EN: "2. C loses its lease while waiting; then B unlocks:", ZH: "2. C還在等待，租約就結束了；接著B解鎖："}
+	stmTitle     = lang.Text{EN: "3. An STM appends x to a value; another client writes in between:", ZH: "3. STM在值的後面加上x，另一個客戶端卻搶先寫入："}
 )
 
 // playLease shows a lease being renewed, and what the lease's holder and an observer see when the renewals
@@ -25,13 +25,13 @@ func playLease(c *cluster) {
 	start := time.Now()
 	show := func(event string) { c.Show("%2d s  %s", time.Since(start)/time.Second, event) }
 
-	c.Scene(leaseScene)
-	lease := scene.Get(service.Grant(c.ctx, 9)).ID
+	c.Title(leaseTitle)
+	lease := play.Get(service.Grant(c.ctx, 9)).ID
 	c.put(service, "services/s1", "up", clientv3.WithLease(lease))
 	watch := observer.Watch(c.ctx, "services/", clientv3.WithPrefix())
 	show("Grant, and Put services/s1")
 
-	renewed := scene.Get(service.KeepAlive(c.ctx, lease))
+	renewed := play.Get(service.KeepAlive(c.ctx, lease))
 	for range 3 {
 		show(fmt.Sprintf("renewed: TTL %d", (<-renewed).TTL))
 	}
@@ -41,10 +41,10 @@ func playLease(c *cluster) {
 	show("the service is cut off")
 	event := (<-watch).Events[0]
 	show(fmt.Sprintf("observer: %v %s", event.Type, event.Kv.Key))
-	scene.Check(event.Type == clientv3.EventTypeDelete, "the key is deleted with its lease")
+	play.Check(event.Type == clientv3.EventTypeDelete, "the key is deleted with its lease")
 
 	_, open := <-renewed
-	scene.Check(!open, "the client gives up on the lease")
+	play.Check(!open, "the client gives up on the lease")
 	show("service: the channel of KeepAlive is closed")
 }
 
@@ -57,7 +57,7 @@ func playLock(c *cluster) {
 
 	// join creates a session and calls Lock in the background. The channel delivers the result.
 	join := func(name string) (*concurrency.Session, *concurrency.Mutex, <-chan string) {
-		session := scene.Get(concurrency.NewSession(client))
+		session := play.Get(concurrency.NewSession(client))
 		mutex := concurrency.NewMutex(session, "lock")
 		locked := make(chan string, 1)
 		go func() { locked <- errorOf(0, mutex.Lock(c.ctx)) }()
@@ -70,7 +70,7 @@ func playLock(c *cluster) {
 	_, b, lockedB := join("B")
 	sessionC, _, lockedC := join("C")
 
-	c.Scene(queueScene)
+	c.Title(queueTitle)
 	for i, kv := range l.queue() {
 		c.Show("lock/<lease of %c>, create_revision %d", 'A'+i, kv.CreateRevision)
 	}
@@ -81,18 +81,18 @@ func playLock(c *cluster) {
 	c.expect("B: Lock returns", l.returned("B", <-lockedB), "OK")
 
 	write := func(name string, m *concurrency.Mutex) string {
-		r := scene.Get(client.Txn(c.ctx).If(m.IsOwner()).Then(clientv3.OpPut("data", "1")).Commit())
+		r := play.Get(client.Txn(c.ctx).If(m.IsOwner()).Then(clientv3.OpPut("data", "1")).Commit())
 		l.wrote(name, m.FencingToken(), r.Succeeded)
 		return fmt.Sprintf("token %d, succeeded=%t", m.FencingToken(), r.Succeeded)
 	}
 	c.expect("A: put if IsOwner", write("A", a), "false")
 	c.expect("B: put if IsOwner", write("B", b), "true")
 
-	c.Scene(expiredScene)
-	scene.Get(client.Revoke(c.ctx, sessionC.Lease()))
+	c.Title(expiredTitle)
+	play.Get(client.Revoke(c.ctx, sessionC.Lease()))
 	l.begin(1, "B", "C", "D")
 	l.Draw("revoked", sequence.Call{From: contender("C"), Note: leaseEnds, Lost: "party"}, losesItsKey)
-	scene.Must(b.Unlock(c.ctx))
+	play.Must(b.Unlock(c.ctx))
 	l.Thick = nil
 	l.Draw("unlock", sequence.Call{From: contender("B"), To: theCluster, Ask: "B: Unlock"}, unlocks)
 	resultC := l.returned("C", <-lockedC)
@@ -107,14 +107,14 @@ func playLock(c *cluster) {
 // playSTM shows a transaction being retried because another client changed a key that the transaction
 // had read.
 func playSTM(c *cluster, client *clientv3.Client) {
-	c.Scene(stmScene)
+	c.Title(stmTitle)
 	c.put(client, "v", "a")
 	rows := func() []sequence.Row { return []sequence.Row{c.dataRow(client, "v")} }
 	d := sequence.New(c.Story, lockHint, rows, theSTM, theCluster, aWriter)
 
 	attempts := 0
 	var read sequence.Box // what the latest attempt read
-	done := scene.Get(concurrency.NewSTM(client, func(stm concurrency.STM) error {
+	done := play.Get(concurrency.NewSTM(client, func(stm concurrency.STM) error {
 		value := stm.Get("v")
 		attempts++
 		c.Show("attempt %d reads v=%s, mod_revision %d", attempts, value, stm.Rev("v"))

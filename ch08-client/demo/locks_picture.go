@@ -47,7 +47,7 @@ func (l *contenders) begin(numHolders int, names ...string) {
 // queue returns the keys in the lock's queue, oldest first.
 func (l *contenders) queue() []*mvccpb.KeyValue {
 	oldestFirst := clientv3.WithSort(clientv3.SortByCreateRevision, clientv3.SortAscend)
-	return scene.Get(l.client.Get(l.cluster.ctx, "lock/", clientv3.WithPrefix(), oldestFirst)).Kvs
+	return play.Get(l.client.Get(l.cluster.ctx, "lock/", clientv3.WithPrefix(), oldestFirst)).Kvs
 }
 
 func (l *contenders) rows() []sequence.Row {
@@ -60,7 +60,7 @@ func (l *contenders) rows() []sequence.Row {
 
 func (c *cluster) dataRow(client *clientv3.Client, key string) sequence.Row {
 	row := sequence.Row{Name: lang.Text{EN: "Data", ZH: "資料"}}
-	for _, kv := range scene.Get(client.Get(c.ctx, key)).Kvs {
+	for _, kv := range play.Get(client.Get(c.ctx, key)).Kvs {
 		row.Boxes = append(row.Boxes, change(kv))
 	}
 	return row
@@ -123,7 +123,7 @@ func (l *contenders) wrote(name string, token int64, succeeded bool) {
 // holds the lock, writes without its fencing token and overwrites the real owner's data.
 func (l *contenders) drawUnfenced(owner *concurrency.Mutex) {
 	l.begin(2, "A", "D")
-	r := scene.Get(l.client.Txn(l.cluster.ctx).If(owner.IsOwner()).Then(clientv3.OpPut("data", "D")).Commit())
+	r := play.Get(l.client.Txn(l.cluster.ctx).If(owner.IsOwner()).Then(clientv3.OpPut("data", "D")).Commit())
 	l.wrote("D", owner.FencingToken(), r.Succeeded)
 
 	l.cluster.put(l.client, "data", "A")

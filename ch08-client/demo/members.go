@@ -21,8 +21,8 @@ import (
 	"insideetcd/ch08-client/v3rpc/v3rpctest"
 )
 
-// sceneTimeout keeps a demonstration from hanging if something that it waits for never happens.
-const sceneTimeout = time.Minute
+// demoTimeout keeps a demonstration from hanging if something that it waits for never happens.
+const demoTimeout = time.Minute
 
 // withV3 starts a member, and calls play with a v3 client for that member. If hook is not nil, the member
 // calls it at each step of a request.
@@ -33,7 +33,7 @@ func withV3(hook hop.Hook, play func(context.Context, *clientv3.Client) error, o
 			return err
 		}
 		defer c.Close()
-		ctx, cancel := context.WithTimeout(context.Background(), sceneTimeout)
+		ctx, cancel := context.WithTimeout(context.Background(), demoTimeout)
 		defer cancel()
 		return play(ctx, c)
 	})
@@ -68,7 +68,7 @@ func withV2(cfg clientv2.Config, play func(context.Context, clientv2.Client, *ne
 			return err
 		}
 
-		ctx, cancel := context.WithTimeout(context.Background(), sceneTimeout)
+		ctx, cancel := context.WithTimeout(context.Background(), demoTimeout)
 		defer cancel()
 		return play(ctx, c, n)
 	})

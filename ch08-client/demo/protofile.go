@@ -12,7 +12,7 @@ import (
 	pb "insideetcd/ch08-client/demo/tinykvpb"
 )
 
-// protoFileScene shows what a proto file defines, and which parts of a message are sent over the wire
+// protoFileDemo shows what a proto file defines, and which parts of a message are sent over the wire
 // (book §8.1.1):
 //
 //	go run ./ch08-client protofile
@@ -20,10 +20,10 @@ import (
 // First read tinykvpb/tinykv.proto, which is about 60 lines long. `go generate ./...` turns it into the Go
 // code in the same directory. etcd's own messages are in ch01-intro/api/etcdserverpb, and its services are
 // in ch08-client/v3rpc/stub.
-var protoFileScene = scene.Scene{
+var protoFileDemo = play.Demo{
 	Name: "protofile", Section: "8.1.1",
 	About: lang.Text{EN: "what a proto file defines, and what gets sent", ZH: "proto檔案定義了什麼，其中哪些會送出"},
-	Play: scene.PlaySteps(protoFileSteps, lang.Text{
+	Play: play.Steps(protoFileSteps, lang.Text{
 		EN: `In etcd: the services are ch08-client/v3rpc/stub/*.proto, the messages ch01-intro/api/etcdserverpb/*.proto.
 Try next: give PutRequest a field "int64 lease = 3;" in ch08-client/demo/tinykvpb/tinykv.proto, run
   go generate ./...
@@ -35,7 +35,7 @@ and then this scene again: step 4 now fails, because the field is no longer unkn
 	}),
 }
 
-var protoFileSteps = []scene.Step{
+var protoFileSteps = []play.Step{
 	{Run: fourKinds, Proves: lang.Text{
 		EN: "A service is a list of methods. Each takes one request or a stream, and returns one response or a stream.",
 		ZH: "服務是一組方法。每個方法接收一個或一連串請求，傳回一個或一連串回覆。",
@@ -63,7 +63,7 @@ func fourKinds() (seen []string, err error) {
 		seen = append(seen, fmt.Sprintf("/%s/%-9s %-20s → %s", m.Parent().FullName(), m.Name(),
 			side(m.IsStreamingClient(), m.Input()), side(m.IsStreamingServer(), m.Output())))
 	}
-	return seen, scene.Expect(len(kinds) == 4, "there are %d of the four kinds", len(kinds))
+	return seen, play.Expect(len(kinds) == 4, "there are %d of the four kinds", len(kinds))
 }
 
 // side formats the request or response type of a method as it appears in a proto file.
@@ -88,7 +88,7 @@ func numbersTravel() (seen []string, err error) {
 	}
 	seen = append(seen, fmt.Sprintf("read as etcdserverpb.PutRequest: key %q, value %q", etcds.Key, etcds.Value))
 	same := string(etcds.Key) == "hello" && string(etcds.Value) == "world"
-	return seen, scene.Expect(same, "etcd read a different key or value")
+	return seen, play.Expect(same, "etcd read a different key or value")
 }
 
 func zeroIsNotSent() (seen []string, err error) {
@@ -103,7 +103,7 @@ func zeroIsNotSent() (seen []string, err error) {
 
 	seen = append(seen, fmt.Sprintf("value \"\":   % x", empty), fmt.Sprintf("no value:   % x", without),
 		"In etcd an empty value is valid, so a separate field, ignore_value, means \"keep the current value\".")
-	return seen, scene.Expect(string(empty) == string(without), "the two differ")
+	return seen, play.Expect(string(empty) == string(without), "the two differ")
 }
 
 func unknownFieldsAreKept() (seen []string, err error) {
@@ -125,8 +125,8 @@ func unknownFieldsAreKept() (seen []string, err error) {
 	seen = append(seen,
 		fmt.Sprintf("etcd sends lease = 7 as field 3; tinykv's PutRequest reads key %q and keeps % x", old.Key, unknown),
 		fmt.Sprintf("sent again, it still has the field: % x", again))
-	if err := scene.Expect(len(unknown) > 0, "tinykv's PutRequest knows every field that etcd sent"); err != nil {
+	if err := play.Expect(len(unknown) > 0, "tinykv's PutRequest knows every field that etcd sent"); err != nil {
 		return seen, err
 	}
-	return seen, scene.Expect(string(again) == string(wire), "the field is lost: % x", again)
+	return seen, play.Expect(string(again) == string(wire), "the field is lost: % x", again)
 }

@@ -13,7 +13,7 @@ import (
 	"insideetcd/ch07-server/etcdserver"
 )
 
-var readsScene = lang.Text{
+var readsTitle = lang.Text{
 	EN: "Two members have k=old. The apply loop of m2 is paused until a read waits for it:",
 	ZH: "兩個成員都有k=old。m2的套用迴圈暫停，有讀取在等它時才繼續：",
 }
@@ -43,7 +43,7 @@ func playReads(story lang.Story) error {
 			return err
 		}
 
-		story.Scene(readsScene)
+		story.Title(readsTitle)
 		paused.Store(true)
 		written, err := m1.Put(ctx, &pb.PutRequest{Key: []byte("k"), Value: []byte("new")})
 		if err != nil {

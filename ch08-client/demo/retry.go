@@ -11,8 +11,8 @@ import (
 )
 
 var (
-	plainRetryScene = lang.Text{EN: "1. A's put times out, B changes the key, and A tries again:", ZH: "1. A的put逾時，B修改了這個鍵，接著A重試："}
-	safeRetryScene  = lang.Text{EN: "2. The same story, but A's put has a condition:", ZH: "2. 過程相同，但A的put帶有條件："}
+	plainRetryTitle = lang.Text{EN: "1. A's put times out, B changes the key, and A tries again:", ZH: "1. A的put逾時，B修改了這個鍵，接著A重試："}
+	safeRetryTitle  = lang.Text{EN: "2. The same story, but A's put has a condition:", ZH: "2. 過程相同，但A的put帶有條件："}
 
 	timeoutReply = lang.Text{EN: "timed out", ZH: "逾時"}
 	refusedReply = lang.Text{EN: "refused", ZH: "被拒絕"}
@@ -36,11 +36,11 @@ func retryWrite(c *cluster, conditional bool) {
 	a, b := c.client("A", "m3"), c.client("B", "m1")
 	read := c.put(a, "a", "0")
 
-	title, kind, request := plainRetryScene, "plain", "A: put a=1"
+	title, kind, request := plainRetryTitle, "plain", "A: put a=1"
 	wantFinal := "a=1"
 	var conditions []clientv3.Cmp // a transaction without conditions behaves like a plain put
 	if conditional {
-		title, kind = safeRetryScene, "conditional"
+		title, kind = safeRetryTitle, "conditional"
 		request = fmt.Sprintf("A: if mod_revision=%d: put a=1", read)
 		wantFinal = "a=2"
 		conditions = append(conditions, clientv3.Compare(clientv3.ModRevision("a"), "=", read))
@@ -52,7 +52,7 @@ func retryWrite(c *cluster, conditional bool) {
 	laneA, laneB := lane("A"), lane("B")
 	d := sequence.New(c.Story, watchHint, c.history(b), laneA, theCluster, laneB)
 
-	c.Scene(title)
+	c.Title(title)
 	c.slowM3.Store(true)
 	c.expect(request, errorOf(send()), "timed out")
 	d.Draw(kind+" first", sequence.Call{From: laneA, To: theCluster, Ask: request, Reply: timeoutReply}, timesOut)
@@ -64,7 +64,7 @@ func retryWrite(c *cluster, conditional bool) {
 	again := sequence.Call{From: laneA, To: theCluster, Ask: request, Reply: refusedReply}
 	result := "refused"
 	sentence := hasNoEffect
-	if scene.Get(send()).Succeeded {
+	if play.Get(send()).Succeeded {
 		again.Reply, again.Wrong, sentence = "OK", true, undoesWrite
 		result = "OK"
 	}

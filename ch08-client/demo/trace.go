@@ -12,7 +12,7 @@ import (
 	"insideetcd/ch08-client/v3rpc/v3rpctest"
 )
 
-var traceScene = lang.Text{
+var traceTitle = lang.Text{
 	EN: "The path of one %s request from the client through one member. Each time is measured from the previous line:",
 	ZH: "一個%s請求從客戶端到成員，再回到客戶端的每一步。時間是與前一步的間隔：",
 }
@@ -40,7 +40,7 @@ func trace(story lang.Story, kind string) error {
 			return err
 		}
 
-		story.Scene(traceScene, kind)
+		story.Title(traceTitle, kind)
 		hops = trail.Follow(hops, call)
 		trail.Print(story, hops)
 		if kind == "put" || kind == "get" { // the other kinds do not form a single chain of steps
@@ -50,8 +50,8 @@ func trace(story lang.Story, kind string) error {
 	})
 }
 
-func traceOf(kind string) scene.Scene {
-	return scene.Scene{
+func traceOf(kind string) play.Demo {
+	return play.Demo{
 		Name: "trace-" + kind, Section: "8.2.1",
 		About: lang.Text{EN: "each step of one " + kind + " request", ZH: "一個" + kind + "請求經過的每一步"},
 		Play:  func(story lang.Story) error { return trace(story, kind) },

@@ -11,19 +11,19 @@ import (
 )
 
 var (
-	quietScene = lang.Text{
+	quietTitle = lang.Text{
 		EN: "Two watches on the key q. Only another key changes, and 11 minutes pass:",
 		ZH: "兩個watch都在等鍵q。只有別的鍵被修改，就這樣過了11分鐘：",
 	}
-	brokenScene = lang.Text{
+	brokenTitle = lang.Text{
 		EN: "The history is compacted at revision %d, the connection breaks, and q is written:",
 		ZH: "歷史壓縮到revision %d，連線中斷，接著q被寫入：",
 	}
-	cutOffScene = lang.Text{EN: "m3 is cut off; m1 accepts k=new. The client of m3 gets:", ZH: "m3被隔離，m1接受了k=new。m3的客戶端得到："}
-	healedScene = lang.Text{EN: "m3 is connected again:", ZH: "m3恢復連線："}
-	updateScene = lang.Text{EN: "1. Two controllers have read pod a at revision %d, and update it:", ZH: "1. 兩個控制器都在revision %d讀到pod a，然後更新它："}
-	listScene   = lang.Text{EN: "2. The pods are listed two per page while pod c changes, and then watched:", ZH: "2. 每頁兩個，分頁列出，期間pod c被修改；接著watch："}
-	tooOldScene = lang.Text{EN: "3. The same requests after a compaction at revision %d:", ZH: "3. 壓縮到revision %d之後，再送出同樣的請求："}
+	cutOffTitle = lang.Text{EN: "m3 is cut off; m1 accepts k=new. The client of m3 gets:", ZH: "m3被隔離，m1接受了k=new。m3的客戶端得到："}
+	healedTitle = lang.Text{EN: "m3 is connected again:", ZH: "m3恢復連線："}
+	updateTitle = lang.Text{EN: "1. Two controllers have read pod a at revision %d, and update it:", ZH: "1. 兩個控制器都在revision %d讀到pod a，然後更新它："}
+	listTitle   = lang.Text{EN: "2. The pods are listed two per page while pod c changes, and then watched:", ZH: "2. 每頁兩個，分頁列出，期間pod c被修改；接著watch："}
+	tooOldTitle = lang.Text{EN: "3. The same requests after a compaction at revision %d:", ZH: "3. 壓縮到revision %d之後，再送出同樣的請求："}
 )
 
 // playProgress shows how progress notifications let a watch on an idle key survive a compaction.
@@ -44,14 +44,14 @@ func playProgress(c *cluster) {
 	picture.draw("puts", movesOn.With(last))
 	time.Sleep(11 * time.Minute)
 
-	c.Scene(quietScene)
+	c.Title(quietTitle)
 	c.expect("plain watch:", report(plain), "nothing")
 	c.expect("WithProgressNotify:", report(notified), fmt.Sprint("no events up to revision ", last))
 	second.Next = last + 1
 	picture.draw("progress", isNotified)
 
-	c.Scene(brokenScene, last)
-	scene.Get(client.Compact(c.ctx, last))
+	c.Title(brokenTitle, last)
+	play.Get(client.Compact(c.ctx, last))
 	picture.Oldest = last
 	picture.draw("compact", losesPast.With(last))
 
@@ -86,13 +86,13 @@ func playCutOff(c *cluster) {
 	c.put(m1, "k", "new")
 	picture.draw("put", majorityWrites)
 
-	c.Scene(cutOffScene)
+	c.Title(cutOffTitle)
 	picture.expect("plain watch", report(plain), "nothing", staysSilent)
 	picture.expect("serializable get", c.get(m3, "k", clientv3.WithSerializable()), "k=old", readsStale)
 	picture.expect("linearizable get", c.get(m3, "k"), noResponse, waitsForLeader)
 	picture.expect("watch WithRequireLeader", report(strict), "no leader", endsWithError)
 
-	c.Scene(healedScene)
+	c.Title(healedTitle)
 	c.Heal("m3")
 	picture.IsCut = false
 	picture.expect("plain watch", report(plain), "k=new", arrivesLate)
@@ -106,12 +106,12 @@ func playKubernetes(c *cluster) {
 	c.put(client, pods+"b", "1")
 	created := c.put(client, pods+"c", "1")
 
-	c.Scene(updateScene, read)
+	c.Title(updateTitle, read)
 	picture := board.New(c.Story, "pods", apiServers, c.changes(client))
 	picture.Draw(threePods, board.Call{Note: serves.With(1)}, board.Call{Client: 1, Note: serves.With(2)})
 	picture.PointOut(pods+"a", "resourceVersion")
 	update := func(server int, value string) string {
-		r := scene.Get(client.Txn(c.ctx).If(clientv3.Compare(clientv3.ModRevision(pods+"a"), "=", read)).
+		r := play.Get(client.Txn(c.ctx).If(clientv3.Compare(clientv3.ModRevision(pods+"a"), "=", read)).
 			Then(clientv3.OpPut(pods+"a", value)).Commit())
 		drawUpdate(picture, server, fmt.Sprintf("if mod_revision = %d\nput pods/a %s", read, value), r.Succeeded)
 		return fmt.Sprintf("succeeded=%t, revision %d", r.Succeeded, r.Header.Revision)
@@ -119,13 +119,13 @@ func playKubernetes(c *cluster) {
 	c.expect("first update:", update(0, "2"), "true")
 	c.expect("second update:", update(1, "3"), "false")
 
-	c.Scene(listScene)
-	first := scene.Get(client.Get(c.ctx, pods, clientv3.WithPrefix(), clientv3.WithLimit(2)))
+	c.Title(listTitle)
+	first := play.Get(client.Get(c.ctx, pods, clientv3.WithPrefix(), clientv3.WithLimit(2)))
 	listed := first.Header.Revision
 	c.expect(fmt.Sprintf("page 1, finds revision %d:", listed), pairs(first.Kvs...), "b=1")
 	picture.PointOut("")
 	picture.Draw(firstPage, board.Call{Request: "get pods/ --limit=2", Response: pairs(first.Kvs...), ReadAt: listed})
-	scene.Get(client.Txn(c.ctx).If(clientv3.Compare(clientv3.ModRevision(pods+"c"), "=", created)).
+	play.Get(client.Txn(c.ctx).If(clientv3.Compare(clientv3.ModRevision(pods+"c"), "=", created)).
 		Then(clientv3.OpPut(pods+"c", "2")).Commit())
 	picture.Draw(podChanges, board.Call{Client: 1, Request: fmt.Sprintf("if mod_revision = %d\nput pods/c 2", created)})
 
@@ -144,8 +144,8 @@ func playKubernetes(c *cluster) {
 	resume("c=1", "c=2")
 
 	last := c.put(client, "nodes/n", "1")
-	c.Scene(tooOldScene, last)
-	scene.Get(client.Compact(c.ctx, last))
+	c.Title(tooOldTitle, last)
+	play.Get(client.Compact(c.ctx, last))
 	picture.Draw(losesPast.With(last), board.Call{Client: 1, Request: fmt.Sprint("compact ", last)})
 	resume("compacted", "compacted")
 }

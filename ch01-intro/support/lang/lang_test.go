@@ -58,7 +58,7 @@ func TestAStoryIsPrintedInOneLanguage(t *testing.T) {
 	} {
 		var out strings.Builder
 		story := Story{Out: &out, In: in}
-		story.Scene(Text{EN: "S%d leads", ZH: "S%d當選"}, 1)
+		story.Title(Text{EN: "S%d leads", ZH: "S%d當選"}, 1)
 		story.Explain(Text{EN: "It has\n%d votes.", ZH: "它有\n%d票。"}, 2)
 		story.Show("votes=%d", 2)
 		require.Equal(t, want, out.String())

@@ -26,8 +26,8 @@ func (s Story) Detail() Story {
 
 const indent = "   "
 
-// Scene starts a new section of the output by printing its headline.
-func (s Story) Scene(headline Text, args ...any) {
+// Title starts a new section of the output by printing its headline.
+func (s Story) Title(headline Text, args ...any) {
 	fmt.Fprintf(s.Out, "\n"+headline.In(s.In)+"\n", args...)
 }
 

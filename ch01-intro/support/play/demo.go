@@ -1,8 +1,8 @@
-// Package scene implements the command line of each chapter's program. A scene is a small
+// Package play implements the command line of each chapter's program. A scene is a small
 // demonstration that runs the code for one section of the book and prints what happens. The
 // section's walk, a guided reading in the chapter's book folder, explains that output.
 //
-//	go run ./ch05-wal-snap                    # play a few scenes with narration (see Tour)
+//	go run ./ch05-wal-snap                    # play a few scenes with narration (see Overview)
 //	go run ./ch05-wal-snap list               # list the scenes
 //	go run ./ch05-wal-snap create -lang en    # play one scene
 //	go run ./ch02-raft replication 1 2        # print only the main lines of these paragraphs
@@ -12,7 +12,7 @@
 //
 // A scene prints the same output on every run, so that `labs without`, which removes one rule from
 // the code, can show exactly which lines change.
-package scene
+package play
 
 import (
 	"cmp"
@@ -29,8 +29,8 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// A Scene is a demonstration or a tool that can be run from a chapter's command line.
-type Scene struct {
+// A Demo is a demonstration or a tool that can be run from a chapter's command line.
+type Demo struct {
 	Name    string    // selects the scene on the command line
 	Section string    // section of the book, such as "6.2.3", or "" if the book does not cover it
 	About   lang.Text // short description for the list of scenes
@@ -48,11 +48,11 @@ type Scene struct {
 
 // Main runs the scene that the command line selects, and then exits. The exit status is 1 if the
 // scene fails, and 2 if the command line is invalid.
-func Main(tour Tour, scenes ...Scene) {
-	os.Exit(run(Scene{Play: tour.play}, scenes, os.Args[1:], os.Stdout, os.Stderr))
+func Main(overview Overview, demos ...Demo) {
+	os.Exit(run(Demo{Play: overview.play}, demos, os.Args[1:], os.Stdout, os.Stderr))
 }
 
-func run(tour Scene, scenes []Scene, args []string, stdout, stderr io.Writer) (status int) {
+func run(overview Demo, demos []Demo, args []string, stdout, stderr io.Writer) (status int) {
 	flags := flag.NewFlagSet("chapter", flag.ContinueOnError)
 	flags.SetOutput(io.Discard)
 	language := lang.Flag(flags)
@@ -61,10 +61,10 @@ func run(tour Scene, scenes []Scene, args []string, stdout, stderr io.Writer) (s
 	err := flags.Parse(args)
 
 	name := flags.Arg(0)
-	chosen := tour
-	at := slices.IndexFunc(scenes, func(s Scene) bool { return s.Name == name })
+	chosen := overview
+	at := slices.IndexFunc(demos, func(s Demo) bool { return s.Name == name })
 	if at >= 0 {
-		chosen = scenes[at]
+		chosen = demos[at]
 	}
 	if err == nil && chosen.Tool != nil {
 		return chosen.Tool(flags.Args()[1:])
@@ -81,15 +81,15 @@ func run(tour Scene, scenes []Scene, args []string, stdout, stderr io.Writer) (s
 	problems := lang.Story{Out: stderr, In: *language}
 	switch {
 	case name == "list" || name == "help" || errors.Is(err, flag.ErrHelp):
-		list(out, scenes)
+		list(out, demos)
 		return 0
 	case err != nil:
-		list(problems, scenes)
-		problems.Scene(wrongFlag, err)
+		list(problems, demos)
+		problems.Title(wrongFlag, err)
 		return 2
 	case name != "" && at < 0 || flags.NArg() > 0:
-		list(problems, scenes)
-		refuse(problems, scenes, cmp.Or(flags.Arg(0), name))
+		list(problems, demos)
+		refuse(problems, demos, cmp.Or(flags.Arg(0), name))
 		return 2
 	}
 
@@ -121,32 +121,32 @@ var (
 		ZH: "不加名稱時，執行本章的導覽。用-lang en、zh-CN或zh-TW選擇語言。\n名稱後面加上數字，就只顯示那幾段的主要內容；再加-v，則顯示那幾段的全部內容。可以加上的名稱：",
 	}
 	wrongFlag = lang.Text{EN: "Invalid flag: %v", ZH: "參數有誤：%v"}
-	noScene   = lang.Text{EN: "%q is not recognized. Choose one of the names above.", ZH: "無法理解%q：請指定上面的一個名稱。"}
+	noDemo    = lang.Text{EN: "%q is not recognized. Choose one of the names above.", ZH: "無法理解%q：請指定上面的一個名稱。"}
 	nearest   = lang.Text{EN: "Did you mean %s?", ZH: "你要找的是%s嗎？"}
 )
 
-func list(story lang.Story, scenes []Scene) {
-	story.Scene(usage)
+func list(story lang.Story, demos []Demo) {
+	story.Title(usage)
 
 	// List the scenes in the order of the book, followed by those that have no section.
-	scenes = slices.SortedStableFunc(slices.Values(scenes), func(a, b Scene) int {
+	demos = slices.SortedStableFunc(slices.Values(demos), func(a, b Demo) int {
 		return strings.Compare(cmp.Or(a.Section, "9"), cmp.Or(b.Section, "9"))
 	})
 	width := 0
-	for _, s := range scenes {
+	for _, s := range demos {
 		width = max(width, len(s.Name))
 	}
-	for _, s := range scenes {
+	for _, s := range demos {
 		story.Show("%-*s  %-6s  %s", width, s.Name, strings.TrimSuffix("§"+s.Section, "§"), s.About.In(story.In))
 	}
 }
 
-func refuse(story lang.Story, scenes []Scene, typed string) {
+func refuse(story lang.Story, demos []Demo, typed string) {
 	var names []string
-	for _, s := range scenes {
+	for _, s := range demos {
 		names = append(names, s.Name)
 	}
-	story.Scene(noScene, typed)
+	story.Title(noDemo, typed)
 	Suggest(story, typed, names)
 }
 

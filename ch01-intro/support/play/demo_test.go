@@ -1,4 +1,4 @@
-package scene
+package play
 
 import (
 	"errors"
@@ -16,21 +16,21 @@ import (
 func TestTheCommandLine(t *testing.T) {
 	t.Setenv("LC_ALL", "en")
 	vote := lang.Text{EN: "a vote", ZH: "投票"}
-	tour := Scene{Play: func(s lang.Story) error { s.Show("the tour"); return nil }}
+	overview := Demo{Play: func(s lang.Story) error { s.Show("the tour"); return nil }}
 	step := func(seen string, err error) Step {
 		return Step{vote, func() ([]string, error) { return strings.Fields(seen), err }}
 	}
 	// The scene "rainy" fails at its second step, and "silent" fails because its step shows nothing. The tool
 	// "sim" exits with the number of its arguments.
-	scenes := []Scene{
+	demos := []Demo{
 		{Name: "vote", Section: "2.1", About: vote, Play: func(s lang.Story) error { s.Explain(vote); return nil }},
 		{Name: "broken", Section: "2.5.1", Play: func(lang.Story) error { Check(false, "one leader"); return nil }},
 		{
 			Name: "rainy",
-			Play: PlaySteps([]Step{step("this", nil), step("that", errors.New("it rains")), step("never", nil)}, vote),
+			Play: Steps([]Step{step("this", nil), step("that", errors.New("it rains")), step("never", nil)}, vote),
 		},
-		{Name: "steps", Play: PlaySteps([]Step{step("one", nil), step("two", nil), step("three", nil)}, vote)},
-		{Name: "silent", Play: PlaySteps([]Step{step("", nil)}, vote)},
+		{Name: "steps", Play: Steps([]Step{step("one", nil), step("two", nil), step("three", nil)}, vote)},
+		{Name: "silent", Play: Steps([]Step{step("", nil)}, vote)},
 		{Name: "sim", Tool: func(args []string) int { return len(args) }},
 	}
 	const listed = "vote    §2.1    a vote\n   broken  §2.5.1"
@@ -57,7 +57,7 @@ func TestTheCommandLine(t *testing.T) {
 		{"vote -lang fr", 2, "", "not one of en, zh-CN and zh-TW"},
 	} {
 		var stdout, stderr strings.Builder
-		require.Equal(t, c.status, run(tour, scenes, strings.Fields(c.args), &stdout, &stderr), c.args)
+		require.Equal(t, c.status, run(overview, demos, strings.Fields(c.args), &stdout, &stderr), c.args)
 		require.Contains(t, stdout.String(), c.stdout, c.args)
 		require.Contains(t, stderr.String(), c.stderr, c.args)
 		require.Equal(t, c.stdout == "", stdout.Len() == 0, c.args)

@@ -1,4 +1,4 @@
-package scene
+package play
 
 import (
 	"fmt"
@@ -9,9 +9,9 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// A Tour is what a chapter's program shows when no scene is named. It introduces the chapter to a
+// An Overview is what a chapter's program shows when no scene is named. It introduces the chapter to a
 // newcomer by playing a few of its scenes.
-type Tour struct {
+type Overview struct {
 	// Chapter is the chapter's folder, such as "ch05-wal-snap".
 	Chapter string
 	// Opening describes the problem that the chapter solves.
@@ -22,13 +22,13 @@ type Tour struct {
 	Next []Command
 }
 
-// A Part is one section of a [Tour]. It plays a scene, or selected paragraphs of a scene.
+// A Part is one section of an [Overview]. It plays a scene, or selected paragraphs of a scene.
 type Part struct {
 	// Intro connects the scene to the previous part, and points out what to look for in the scene's output.
 	Intro lang.Text
-	// Scene selects what to play, as on the command line. For example, "read 2 3" selects the
+	// Demo selects what to play, as on the command line. For example, "read 2 3" selects the
 	// second and third paragraphs of the scene named read.
-	Scene string
+	Demo string
 }
 
 // A Command is a command line that the user may want to try, together with the command's purpose.
@@ -42,26 +42,26 @@ var (
 		EN: "%s lists the chapter's walks, which explain these scenes step by step in the code. You can also try:",
 		ZH: "%s列出了本章的導讀，它們會對照程式碼逐步講解這些場景。你也可以試試：",
 	}
-	allScenes = lang.Text{EN: "all the scenes of this chapter", ZH: "本章的所有場景"}
-	allLabs   = lang.Text{EN: "labs in which you write the code yourself", ZH: "需要自己寫程式的實驗"}
+	allDemos = lang.Text{EN: "all the scenes of this chapter", ZH: "本章的所有場景"}
+	allLabs  = lang.Text{EN: "labs in which you write the code yourself", ZH: "需要自己寫程式的實驗"}
 )
 
 // play prints the tour. It stops at the first scene that fails.
-func (t Tour) play(story lang.Story) error {
+func (t Overview) play(story lang.Story) error {
 	program := "go run ./" + t.Chapter
 
 	narrate(story, t.Opening.In(story.In))
 	for _, part := range t.Parts {
 		narrate(story, part.Intro.In(story.In))
-		fmt.Fprintf(story.Out, "\n$ %s %s\n", program, part.Scene)
+		fmt.Fprintf(story.Out, "\n$ %s %s\n", program, part.Demo)
 		if err := part.play(story); err != nil {
-			return fmt.Errorf("playing scene %q: %w", part.Scene, err)
+			return fmt.Errorf("playing scene %q: %w", part.Demo, err)
 		}
 	}
 
 	readme := story.In.Document(t.Chapter + "/README")
 	narrate(story, fmt.Sprintf(closing.In(story.In), readme))
-	commands := []Command{{program + " list", allScenes}, {"go run ./labs list", allLabs}}
+	commands := []Command{{program + " list", allDemos}, {"go run ./labs list", allLabs}}
 	showCommands(story, append(commands, t.Next...))
 	return nil
 }
@@ -76,7 +76,7 @@ func (p Part) play(story lang.Story) error {
 	if err != nil {
 		return err
 	}
-	args := append(strings.Fields(p.Scene), "-lang", story.In.String())
+	args := append(strings.Fields(p.Demo), "-lang", story.In.String())
 	output, err := exec.Command(self, args...).CombinedOutput()
 
 	// Print the output even if the scene failed, because the output ends with the reason.

@@ -1,4 +1,4 @@
-package scene
+package play
 
 import (
 	"os"
@@ -20,9 +20,9 @@ func TestMain(m *testing.M) {
 		os.Exit(m.Run())
 	}
 	night := func(story lang.Story) error {
-		story.Scene(lang.Text{EN: "Evening", ZH: "晚上"})
+		story.Title(lang.Text{EN: "Evening", ZH: "晚上"})
 		time.Sleep(8 * time.Hour)
-		story.Scene(lang.Text{EN: "Morning", ZH: "早上"})
+		story.Title(lang.Text{EN: "Morning", ZH: "早上"})
 		story.Show("%s", time.Now().UTC().Format(time.Kitchen))
 		return nil
 	}
@@ -30,15 +30,15 @@ func TestMain(m *testing.M) {
 		Check(false, "one leader")
 		return nil
 	}
-	Main(Tour{}, Scene{Name: "night", Play: night, Virtual: true}, Scene{Name: "broken", Play: broken})
+	Main(Overview{}, Demo{Name: "night", Play: night, Virtual: true}, Demo{Name: "broken", Play: broken})
 }
 
 // A tour prints each part after its introduction, and ends with the lesson and the next command. It must
 // continue even if a scene runs in virtual time. The scene "night" (see TestMain) does so, and sleeps from
 // midnight until 8:00.
-func TestATourContinuesAfterASceneInVirtualTime(t *testing.T) {
+func TestAnOverviewContinuesAfterADemoInVirtualTime(t *testing.T) {
 	t.Setenv(asChapter, "1")
-	tour := Tour{
+	overview := Overview{
 		Chapter: "ch00-sleep",
 		Opening: lang.Text{ZH: "開場"},
 		Parts:   []Part{{lang.Text{ZH: "首先"}, "night 1"}, {lang.Text{ZH: "然後"}, "night 2"}},
@@ -46,7 +46,7 @@ func TestATourContinuesAfterASceneInVirtualTime(t *testing.T) {
 	}
 
 	var out strings.Builder
-	require.NoError(t, tour.play(lang.Story{Out: &out, In: lang.Traditional}))
+	require.NoError(t, overview.play(lang.Story{Out: &out, In: lang.Traditional}))
 
 	require.Contains(t, out.String(), `
 開場
@@ -67,12 +67,12 @@ ch00-sleep/README.zh-TW.md`)
 }
 
 // The scene "broken" fails its check "one leader", so the tour must report that and must not play "night".
-func TestATourStopsAtASceneThatFails(t *testing.T) {
+func TestAnOverviewStopsAtADemoThatFails(t *testing.T) {
 	t.Setenv(asChapter, "1") // Make the test binary play the scenes (see TestMain).
-	tour := Tour{Parts: []Part{{Scene: "broken"}, {Scene: "night"}}}
+	overview := Overview{Parts: []Part{{Demo: "broken"}, {Demo: "night"}}}
 
 	var out strings.Builder
-	err := tour.play(lang.Story{Out: &out})
+	err := overview.play(lang.Story{Out: &out})
 
 	require.ErrorContains(t, err, `playing scene "broken"`)
 	require.Contains(t, out.String(), "does not hold: one leader")

@@ -1,4 +1,4 @@
-package scene
+package play
 
 import (
 	"encoding/json"
@@ -41,7 +41,7 @@ func Check(holds bool, what string) {
 
 // play runs the scene and returns the exit status. If paragraphs is not nil, only those paragraphs of
 // the output are printed, although the whole scene still runs.
-func (s Scene) play(story, problems lang.Story, paragraphs []int) (status int) {
+func (s Demo) play(story, problems lang.Story, paragraphs []int) (status int) {
 	defer func() {
 		switch v := recover().(type) {
 		case nil:
@@ -72,7 +72,7 @@ func (s Scene) play(story, problems lang.Story, paragraphs []int) (status int) {
 
 // draw runs the scene and prints its animation (a lang.Picture) as JSON. If the scene fails, the
 // failure becomes part of the animation, so that students can see the effect of a deliberate bug.
-func (s Scene) draw(out io.Writer) (status int) {
+func (s Demo) draw(out io.Writer) (status int) {
 	var picture lang.Picture
 	var failure strings.Builder
 	s.play(lang.Story{Out: io.Discard, Picture: &picture}, lang.Story{Out: &failure}, nil)
@@ -105,12 +105,12 @@ type Step struct {
 	Run    func() (seen []string, err error)
 }
 
-// PlaySteps returns a function for Scene.Play that runs the steps in order, stopping at the first
+// Steps returns a function for Demo.Play that runs the steps in order, stopping at the first
 // failure, and then prints the closing text.
 //
 // The output has an empty line after each step. This lets `labs without`, which compares the output
 // with and without a bug, show each changed line under the claim that it belongs to.
-func PlaySteps(steps []Step, closing lang.Text) func(lang.Story) error {
+func Steps(steps []Step, closing lang.Text) func(lang.Story) error {
 	return func(story lang.Story) error {
 		for i, s := range steps {
 			fmt.Fprintf(story.Out, "%d. %s\n", i+1, s.Proves.In(story.In))

@@ -9,9 +9,9 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// A Scene is the part of a script that runs on one cluster. It extends from one "cluster" command to
+// A Demo is the part of a script that runs on one cluster. It extends from one "cluster" command to
 // the next.
-type Scene struct {
+type Demo struct {
 	Name       string // the script's name, with a suffix after the script's first scene, as in "figure8-2"
 	Script     string
 	Paragraphs []Paragraph
@@ -25,25 +25,25 @@ type Paragraph struct {
 	commands       []string
 }
 
-// Scenes returns the scenes of all scripts. The result is shared and must not be modified.
-func Scenes() []Scene { return scenes() }
+// Demos returns the scenes of all scripts. The result is shared and must not be modified.
+func Demos() []Demo { return demos() }
 
-var scenes = sync.OnceValue(readScenes)
+var demos = sync.OnceValue(readDemos)
 
-func readScenes() (all []Scene) {
+func readDemos() (all []Demo) {
 	for _, name := range Names() {
 		text, _ := Text(name) // cannot fail, because the name came from Names
 		clusters := 0
 		for i, b := range blocks(text) {
 			if strings.HasPrefix(b.command, "cluster") {
 				clusters++
-				sceneName := strings.TrimSuffix(fmt.Sprint(name, "-", clusters), "-1")
-				all = append(all, Scene{Name: sceneName, Script: name})
+				demoName := strings.TrimSuffix(fmt.Sprint(name, "-", clusters), "-1")
+				all = append(all, Demo{Name: demoName, Script: name})
 			}
 			if b.command != "" && clusters > 0 {
-				scene := &all[len(all)-1]
+				demo := &all[len(all)-1]
 				title, text := comment(b.comment)
-				scene.Paragraphs = append(scene.Paragraphs, Paragraph{
+				demo.Paragraphs = append(demo.Paragraphs, Paragraph{
 					Number:   i + 1,
 					Title:    title,
 					Comment:  text,
@@ -74,29 +74,29 @@ func comment(lines string) (title, text lang.Text) {
 	return title, text
 }
 
-// NewScene returns a scene in which a new cluster runs undisturbed. The settings are the arguments of
+// NewDemo returns a scene in which a new cluster runs undisturbed. The settings are the arguments of
 // the cluster command.
-func NewScene(settings string) Scene {
-	return Scene{Paragraphs: []Paragraph{{commands: []string{"cluster " + settings}}}, endless: true}
+func NewDemo(settings string) Demo {
+	return Demo{Paragraphs: []Paragraph{{commands: []string{"cluster " + settings}}}, endless: true}
 }
 
-// SceneOf returns the scene that contains the given paragraph of a script.
-func SceneOf(script string, paragraph int) (Scene, error) {
+// DemoOf returns the scene that contains the given paragraph of a script.
+func DemoOf(script string, paragraph int) (Demo, error) {
 	isWanted := func(p Paragraph) bool { return p.Number == paragraph }
-	for _, scene := range Scenes() {
-		if scene.Script == script && slices.ContainsFunc(scene.Paragraphs, isWanted) {
-			return scene, nil
+	for _, demo := range Demos() {
+		if demo.Script == script && slices.ContainsFunc(demo.Paragraphs, isWanted) {
+			return demo, nil
 		}
 	}
-	return Scene{}, fmt.Errorf("scenario: there is no script %q with a paragraph %d", script, paragraph)
+	return Demo{}, fmt.Errorf("scenario: there is no script %q with a paragraph %d", script, paragraph)
 }
 
-// SceneNamed returns the scene with the given name, such as "figure8-2".
-func SceneNamed(name string) (Scene, error) {
-	for _, scene := range Scenes() {
-		if scene.Name == name {
-			return scene, nil
+// DemoNamed returns the scene with the given name, such as "figure8-2".
+func DemoNamed(name string) (Demo, error) {
+	for _, demo := range Demos() {
+		if demo.Name == name {
+			return demo, nil
 		}
 	}
-	return Scene{}, fmt.Errorf("scenario: there is no scene %.40q", name)
+	return Demo{}, fmt.Errorf("scenario: there is no scene %.40q", name)
 }

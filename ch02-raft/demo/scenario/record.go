@@ -28,7 +28,7 @@ const (
 	// maxMoves is where a run ends if all of its moves are recorded. It limits the size of the result.
 	maxMoves = 4000
 
-	// maxAge is where a run ends if only its last moves are recorded (see [Scene.RecordUntil]). It
+	// maxAge is where a run ends if only its last moves are recorded (see [Demo.RecordUntil]). It
 	// limits the time spent replaying the earlier moves, which a browser does after every click. At
 	// normal speed, the playground takes about 15 minutes to get this far.
 	maxAge = 6000
@@ -45,20 +45,20 @@ var errEnough = errors.New("no further move is wanted")
 
 // Record plays the scene and returns a recording of every step. Each of the acts interrupts the scene
 // with an extra command, after which the cluster keeps running on its own for a while.
-func (s Scene) Record(engine sim.Engine, acts ...Act) (record.Recording, error) {
+func (s Demo) Record(engine sim.Engine, acts ...Act) (record.Recording, error) {
 	return s.RecordUntil(engine, 0, acts...)
 }
 
 // RecordUntil is like Record, but lets the cluster run until the given move, and records only the last
 // few hundred moves. This keeps the recording of a long run small. If until is 0, it is the same as Record.
-func (s Scene) RecordUntil(engine sim.Engine, until int, acts ...Act) (record.Recording, error) {
+func (s Demo) RecordUntil(engine sim.Engine, until int, acts ...Act) (record.Recording, error) {
 	if len(acts) > maxActs {
 		return record.Recording{}, fmt.Errorf("scenario: %d acts; a run has at most %d", len(acts), maxActs)
 	}
 
 	r := &recorder{Recorder: record.NewRecorder(), player: NewPlayer(engine), acts: acts, until: min(until, maxAge)}
 	r.player.recorder = r
-	err := r.scene(s)
+	err := r.demo(s)
 	if err == nil && s.endless {
 		err = r.keepRunning()
 	}
@@ -81,7 +81,7 @@ type recorder struct {
 	until   int    // the move at which the recording ends, or 0 if that is not known yet
 }
 
-func (r *recorder) scene(s Scene) error {
+func (r *recorder) demo(s Demo) error {
 	for _, p := range s.Paragraphs {
 		r.Next.Paragraph = p.Number
 		if p.Comment.EN != "" {

@@ -12,7 +12,7 @@ import (
 	"insideetcd/ch02-raft/sim/record"
 )
 
-func steps(t *testing.T, s Scene, acts ...Act) record.Recording {
+func steps(t *testing.T, s Demo, acts ...Act) record.Recording {
 	t.Helper()
 	r, err := s.Record(paperengine.Engine{}, acts...)
 	require.NoError(t, err)
@@ -21,18 +21,18 @@ func steps(t *testing.T, s Scene, acts ...Act) record.Recording {
 
 // A scene can be recorded for an animation, or played as a script. Both must give the same lines of output.
 func TestARecordingShowsWhatItsScriptPrints(t *testing.T) {
-	for _, scene := range Scenes() {
-		r := steps(t, scene)
+	for _, demo := range Demos() {
+		r := steps(t, demo)
 		var lines, recorded []string
-		for _, p := range scene.Paragraphs {
+		for _, p := range demo.Paragraphs {
 			lines = append(lines, p.commands...)
 			require.Equal(t, p.Comment.EN != "", p.Title.ZH != "",
-				"%s %d: a paragraph with a comment needs a title", scene.Script, p.Number)
+				"%s %d: a paragraph with a comment needs a title", demo.Script, p.Number)
 		}
 		// The recording ends with a violation exactly if the script expects a history that is not linearizable.
 		stale := slices.Contains(lines, "expect not linearizable")
-		require.Equal(t, stale, r.Steps[len(r.Steps)-1].Broken != 0, scene.Name)
-		require.False(t, r.Full, scene.Name) // The size limit must not have cut the recording short.
+		require.Equal(t, stale, r.Steps[len(r.Steps)-1].Broken != 0, demo.Name)
+		require.False(t, r.Full, demo.Name) // The size limit must not have cut the recording short.
 
 		// Leave out the commands that do not change the cluster, such as expectations.
 		lines = slices.DeleteFunc(lines, func(line string) bool {
@@ -49,7 +49,7 @@ func TestARecordingShowsWhatItsScriptPrints(t *testing.T) {
 			// No placeholder may be left in a caption.
 			require.NotContains(t, r.Texts[step.Sentence].EN+r.Texts[step.Sentence].ZH, "{")
 		}
-		require.Equal(t, printed, strings.Join(recorded, "\n")+"\n", scene.Name)
+		require.Equal(t, printed, strings.Join(recorded, "\n")+"\n", demo.Name)
 	}
 }
 
@@ -57,10 +57,10 @@ func TestARecordingShowsWhatItsScriptPrints(t *testing.T) {
 // step in turn. The earlier steps must stay the same, and the step that is shown first (Start) must be the
 // crash.
 func TestABranchKeepsAllEarlierSteps(t *testing.T) {
-	scene := NewScene("nodes=3 heartbeat=5")
-	whole := steps(t, scene)
+	demo := NewDemo("nodes=3 heartbeat=5")
+	whole := steps(t, demo)
 	for i, step := range whole.Steps {
-		branch := steps(t, scene, Act{step.Moves, "crash 2"})
+		branch := steps(t, demo, Act{step.Moves, "crash 2"})
 		require.Equal(t, whole.Steps[:i+1], branch.Steps[:i+1])
 		require.Equal(t, i+1, branch.Start)
 		require.Equal(t, "S2 crashes. Only its disk remains.", branch.Texts[branch.Steps[i+1].Sentence].EN)
@@ -70,10 +70,10 @@ func TestABranchKeepsAllEarlierSteps(t *testing.T) {
 // The user drops the second message of a scene just after it is sent. That message must be lost in the step
 // of the command, and the first message must not be affected.
 func TestAnActLosesOneMessage(t *testing.T) {
-	scene := Scenes()[0]
-	whole := steps(t, scene)
+	demo := Demos()[0]
+	whole := steps(t, demo)
 	second := whole.Messages[1]
-	branch := steps(t, scene, Act{whole.Steps[second.Sent].Moves, "drop seq=" + strconv.FormatUint(second.Seq, 10)})
+	branch := steps(t, demo, Act{whole.Steps[second.Sent].Moves, "drop seq=" + strconv.FormatUint(second.Seq, 10)})
 	require.False(t, branch.Messages[0].Lost)
 	require.True(t, branch.Messages[1].Lost)
 	require.Equal(t, branch.Start, branch.Messages[1].Ended)
@@ -83,10 +83,10 @@ func TestAnActLosesOneMessage(t *testing.T) {
 // in the window must be the same as in the full recording. A move is one small change, such as a tick or a
 // delivery, and move n is recorded as step n-1.
 func TestAWindowShowsTheSameRun(t *testing.T) {
-	scene := NewScene("nodes=5 heartbeat=3")
+	demo := NewDemo("nodes=5 heartbeat=3")
 	acts := []Act{{50, "crash 3"}, {400, "restart 3"}, {900, "heal"}}
-	whole := steps(t, scene, acts...)
-	window, err := scene.RecordUntil(paperengine.Engine{}, 500, acts...)
+	whole := steps(t, demo, acts...)
+	window, err := demo.RecordUntil(paperengine.Engine{}, 500, acts...)
 	require.NoError(t, err)
 	require.Len(t, window.Steps, windowMoves)
 	for _, step := range window.Steps {
@@ -101,9 +101,9 @@ func TestAWindowShowsTheSameRun(t *testing.T) {
 // The user delays the first message just after it is sent. It must still arrive, but in a later step (Ended)
 // than the eleventh message.
 func TestADelayedMessageIsOvertaken(t *testing.T) {
-	scene := NewScene("nodes=3")
-	first := steps(t, scene).Messages[0]
-	branch := steps(t, scene, Act{first.Sent + 1, "delay seq=" + strconv.FormatUint(first.Seq, 10)})
+	demo := NewDemo("nodes=3")
+	first := steps(t, demo).Messages[0]
+	branch := steps(t, demo, Act{first.Sent + 1, "delay seq=" + strconv.FormatUint(first.Seq, 10)})
 	require.False(t, branch.Messages[0].Lost)
 	require.Greater(t, branch.Messages[0].Ended, branch.Messages[10].Ended)
 }
@@ -111,10 +111,10 @@ func TestADelayedMessageIsOvertaken(t *testing.T) {
 // If the user inserts a command that would run almost forever, the recording is cut short and marked as Full.
 // Record refuses inserted commands (acts) that are too many, too long, invalid or out of order.
 func TestARecordingIsBounded(t *testing.T) {
-	scene := NewScene("nodes=3")
+	demo := NewDemo("nodes=3")
 	// An Act holds the number of the move after which it is inserted, and the command.
 	for _, endless := range []string{"run 2000000000", "tick 1 2000000000"} {
-		require.True(t, steps(t, scene, Act{1, endless}).Full, endless)
+		require.True(t, steps(t, demo, Act{1, endless}).Full, endless)
 	}
 	for want, acts := range map[string][]Act{
 		"at most 100":      make([]Act, 101),
@@ -125,7 +125,7 @@ func TestARecordingIsBounded(t *testing.T) {
 		// The recording is already full when the second act is due.
 		"an earlier step": {{1, "run 9000"}, {9000, "heal"}},
 	} {
-		_, err := scene.Record(paperengine.Engine{}, acts...)
+		_, err := demo.Record(paperengine.Engine{}, acts...)
 		require.ErrorContains(t, err, want)
 	}
 }

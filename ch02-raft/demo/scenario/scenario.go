@@ -54,7 +54,7 @@
 // Chapter 3 has scripts in the same format but with different commands. The player for those scripts is
 // also built on [Replay] and [Execute].
 //
-// [Scene.Record] captures every step of a script for an animation. The animation gives each paragraph
+// [Demo.Record] captures every step of a script for an animation. The animation gives each paragraph
 // a short title, which comes from an unprinted comment of the form "#= English | 中文".
 package scenario
 

@@ -30,10 +30,10 @@ import (
 	"insideetcd/ch02-raft/sim"
 )
 
-// Scene returns the "sim" subcommand for a chapter's program. The folder argument is the chapter's
+// Demo returns the "sim" subcommand for a chapter's program. The folder argument is the chapter's
 // folder, such as "ch02-raft".
-func Scene(folder string, about lang.Text, engines map[string]sim.Engine) scene.Scene {
-	return scene.Scene{Name: "sim", About: about, Tool: func(args []string) int {
+func Demo(folder string, about lang.Text, engines map[string]sim.Engine) play.Demo {
+	return play.Demo{Name: "sim", About: about, Tool: func(args []string) int {
 		debug.SetGCPercent(400) // runs create a lot of short-lived garbage
 		ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 		defer stop()

@@ -80,7 +80,7 @@ func where(top fs.FS, args []string, stdout, stderr io.Writer) int {
 		showOurs(out, same)
 		return 0
 	}
-	scene.Suggest(problems, name, known)
+	play.Suggest(problems, name, known)
 	return 1
 }
 

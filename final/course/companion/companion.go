@@ -131,7 +131,7 @@ func New(o Options) http.Handler {
 	} else if o.Drill != nil {
 		first += "live"
 	} else if o.File != nil {
-		first += "playground?scene=" + fileScene
+		first += "playground?scene=" + fileDemo
 	}
 	mux.Handle("GET /{$}", http.RedirectHandler(first, http.StatusFound))
 	mux.HandleFunc("GET /game", func(w http.ResponseWriter, r *http.Request) {

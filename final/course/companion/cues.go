@@ -15,8 +15,8 @@ import (
 
 // A moment identifies one step of a scene. A scene is a scripted run of the real code, shown as an animation.
 type moment struct {
-	Scene string `json:"scene"`
-	Step  int    `json:"step"`
+	Demo string `json:"scene"`
+	Step int    `json:"step"`
 }
 
 // A pane is the part of a page that shows the animated picture. It is the data for the template "pane", and its
@@ -27,12 +27,12 @@ type pane struct {
 	Bugs  []bugRun          `json:"bugs"`
 
 	// These fields are set only if the pane shows Raft.
-	Scenes []sceneChoice `json:"scenes"`
-	Rules  []ruleCode    `json:"-"`
+	Demos []demoChoice `json:"scenes"`
+	Rules []ruleCode   `json:"-"`
 }
 
 func newPane(p *page) *pane {
-	return &pane{Words: translateWords(paneWords, p.In), Bugs: []bugRun{}, Scenes: []sceneChoice{}}
+	return &pane{Words: translateWords(paneWords, p.In), Bugs: []bugRun{}, Demos: []demoChoice{}}
 }
 
 // translateWords returns a map with the same keys as texts, in which each value is the text in language l.
@@ -124,16 +124,16 @@ func (c *companion) findCue(w walk.Walk, written walk.Cue) (cue, error) {
 func (c *companion) findMoment(written walk.Cue) (moment, error) {
 	// Only chapter 2's scripts are divided into paragraphs. A cue without a paragraph names a frame of a recording.
 	if written.Paragraph == 0 {
-		scene := written.Chapter + "/" + cmp.Or(written.Bug, written.Script)
-		step, err := c.findFrame(scene, written.Event)
-		return moment{scene, step}, err
+		demo := written.Chapter + "/" + cmp.Or(written.Bug, written.Script)
+		step, err := c.findFrame(demo, written.Event)
+		return moment{demo, step}, err
 	}
 
-	scene, err := scenario.SceneOf(written.Script, written.Paragraph)
+	demo, err := scenario.DemoOf(written.Script, written.Paragraph)
 	if err != nil {
 		return moment{}, err
 	}
-	name := cmp.Or(written.Bug, scene.Name)
+	name := cmp.Or(written.Bug, demo.Name)
 	run, isCached := c.played.Load(name)
 	if !isCached {
 		run, err = c.run(url.Values{"scene": {name}})

@@ -18,22 +18,22 @@ import (
 
 // isFrames reports whether the named scene is a fixed series of recorded frames, as opposed to a run of chapter 2's
 // Raft simulator. A scene made of frames has a name that begins with its chapter, as in ch06-storage/mvcc.
-func isFrames(scene string) bool { return strings.Contains(scene, "/") }
+func isFrames(demo string) bool { return strings.Contains(demo, "/") }
 
 // readFrames returns the recording of a scene, as JSON.
-func (c *companion) readFrames(scene string) ([]byte, error) {
-	chapter, name, _ := strings.Cut(scene, "/")
+func (c *companion) readFrames(demo string) ([]byte, error) {
+	chapter, name, _ := strings.Cut(demo, "/")
 	if c.Project != nil {
 		if text, err := fs.ReadFile(c.Project, walk.RecordingFile(chapter, name)); err == nil {
 			return text, nil
 		}
 	}
-	return nil, fmt.Errorf("there is no scene %.40q; go generate ./... records the scenes that cues refer to", scene)
+	return nil, fmt.Errorf("there is no scene %.40q; go generate ./... records the scenes that cues refer to", demo)
 }
 
 // findFrame returns the index of the named frame in a scene.
-func (c *companion) findFrame(scene, name string) (int, error) {
-	text, err := c.readFrames(scene)
+func (c *companion) findFrame(demo, name string) (int, error) {
+	text, err := c.readFrames(demo)
 	if err != nil {
 		return 0, err
 	}
@@ -44,7 +44,7 @@ func (c *companion) findFrame(scene, name string) (int, error) {
 
 	i := slices.IndexFunc(picture.Frames, func(f lang.Frame) bool { return f.Name == name })
 	if i < 0 {
-		return 0, fmt.Errorf("scene %s has no frame %q", scene, name)
+		return 0, fmt.Errorf("scene %s has no frame %q", demo, name)
 	}
 	return i, nil
 }

@@ -18,16 +18,16 @@ func TestAPlantedBugChangesThePicture(t *testing.T) {
 	c := &companion{Options: Options{Project: thisProject()}}
 	walks, err := walk.Read(c.Project, lang.English)
 	require.NoError(t, err)
-	states := func(scene string) map[string]string {
+	states := func(demo string) map[string]string {
 		var picture lang.Picture
-		text, err := c.readFrames(scene)
+		text, err := c.readFrames(demo)
 		require.NoError(t, err, "a scene is recorded only if a cue refers to it")
 		require.NoError(t, json.Unmarshal(text, &picture))
 		_, err = fs.Stat(embedded, "static/drawings/"+picture.Drawing+".js")
 		require.NoError(t, err)
 		byName := map[string]string{}
 		for _, f := range picture.Frames {
-			require.NotContains(t, byName, f.Name, scene)
+			require.NotContains(t, byName, f.Name, demo)
 			byName[f.Name] = string(f.State)
 		}
 		return byName

@@ -12,12 +12,12 @@ import (
 	"insideetcd/final/course/walk"
 )
 
-// fileScene is the scene name that selects the recording in Options.File. All other Raft scenes are named
+// fileDemo is the scene name that selects the recording in Options.File. All other Raft scenes are named
 // after a planted bug or after one of chapter 2's scenes.
-const fileScene = "file"
+const fileDemo = "file"
 
-// A sceneChoice is an item in the menu of scenes.
-type sceneChoice struct {
+// A demoChoice is an item in the menu of scenes.
+type demoChoice struct {
 	Name  string `json:"name"`
 	Topic string `json:"topic"`
 	Title string `json:"title"`
@@ -28,18 +28,18 @@ type sceneChoice struct {
 func (c *companion) offerScripts(p *page, pane *pane, scripts []string) {
 	pane.Rules = c.ruleCodes(p)
 
-	for _, topic := range sceneTopics {
-		for _, s := range scenario.Scenes() {
+	for _, topic := range demoTopics {
+		for _, s := range scenario.Demos() {
 			if slices.Contains(topic.scripts, s.Script) && slices.Contains(scripts, s.Script) {
 				title := s.Paragraphs[0].Title.In(p.In)
-				pane.Scenes = append(pane.Scenes, sceneChoice{Name: s.Name, Topic: topic.name.In(p.In), Title: title})
+				pane.Demos = append(pane.Demos, demoChoice{Name: s.Name, Topic: topic.name.In(p.In), Title: title})
 			}
 		}
 	}
 }
 
-// sceneTopics divides the scripts of chapter 2 into the groups of the menu.
-var sceneTopics = []struct {
+// demoTopics divides the scripts of chapter 2 into the groups of the menu.
+var demoTopics = []struct {
 	name    lang.Text
 	scripts []string
 }{
@@ -77,8 +77,8 @@ func (c *companion) serveRun(p *page) {
 
 // runJSON returns either the recorded frames of a scene or a playground.Run, as JSON in the given language.
 func (c *companion) runJSON(query url.Values, l lang.Language) ([]byte, error) {
-	if scene := query.Get("scene"); isFrames(scene) {
-		frames, err := c.readFrames(scene)
+	if demo := query.Get("scene"); isFrames(demo) {
+		frames, err := c.readFrames(demo)
 		return translate(frames, l), err
 	}
 	run, err := c.run(query)
@@ -92,7 +92,7 @@ func (c *companion) runJSON(query url.Values, l lang.Language) ([]byte, error) {
 // scenes with a planted bug are, run returns that recording. Otherwise it runs the simulator.
 func (c *companion) run(query url.Values) (playground.Run, error) {
 	name := query.Get("scene")
-	if name == fileScene && c.File != nil {
+	if name == fileDemo && c.File != nil {
 		return playground.Run{Recording: *c.File, Fixed: true}, nil
 	}
 	if c.Project != nil {

@@ -42,10 +42,10 @@ func TestEveryCueIsPlayed(t *testing.T) {
 		for _, written := range w.Cues {
 			at := fmt.Sprint(w.File(), ":", written.Line)
 			found, err := c.findCue(w, written)
-			if !assert.NoError(t, err, at) || isFrames(found.Scene) {
+			if !assert.NoError(t, err, at) || isFrames(found.Demo) {
 				continue
 			}
-			run, err := c.run(url.Values{"scene": {found.Scene}})
+			run, err := c.run(url.Values{"scene": {found.Demo}})
 			require.NoError(t, err, at)
 
 			// A mark can end with the name of a view, as in "S1 lease".
@@ -124,14 +124,14 @@ func TestWithoutItsRuleEachWalkEndsInABrokenInvariant(t *testing.T) {
 	}
 }
 
-func TestEachKindOfRefusedVoteHasAScene(t *testing.T) {
-	for scene, rule := range map[string]string{
+func TestEachKindOfRefusedVoteHasADemo(t *testing.T) {
+	for demo, rule := range map[string]string{
 		"election-2": "RequestVote receiver 2 voted",
 		"election-3": "RequestVote receiver 2 old log",
 		"prevote-3":  "PreVote 2 refused",
 	} {
 		firesRule := func(s record.Step) bool { return s.Rule != nil && s.Rule.Name == rule }
-		require.True(t, slices.ContainsFunc(fetch(t, "scene="+scene).Steps, firesRule), rule)
+		require.True(t, slices.ContainsFunc(fetch(t, "scene="+demo).Steps, firesRule), rule)
 	}
 }
 

@@ -36,8 +36,8 @@ func (c *companion) bugRuns(p *page, w walk.Walk) []bugRun {
 		}
 
 		correct := cue.Chapter + "/" + cue.Script
-		if scene, err := scenario.SceneOf(cue.Script, cue.Paragraph); err == nil {
-			correct = scene.Name
+		if demo, err := scenario.DemoOf(cue.Script, cue.Paragraph); err == nil {
+			correct = demo.Name
 		}
 		all = append(all, bugRun{
 			moment: divergence,

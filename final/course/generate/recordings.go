@@ -127,11 +127,11 @@ func neededRecordings() ([]recording, error) {
 func commandOf(cue walk.Cue) ([]string, error) {
 	command := []string{"./" + cue.Chapter, cue.Script, "-frames"}
 	if cue.Paragraph > 0 {
-		scene, err := scenario.SceneOf(cue.Script, cue.Paragraph)
+		demo, err := scenario.DemoOf(cue.Script, cue.Paragraph)
 		if err != nil {
 			return nil, err
 		}
-		command = []string{"./" + cue.Chapter, "record", scene.Name}
+		command = []string{"./" + cue.Chapter, "record", demo.Name}
 	}
 	if cue.Bug != "" {
 		command = append([]string{"./labs", "without", cue.Bug}, command...)

@@ -12,7 +12,7 @@ import (
 //
 // The test edits a page so that it needs a recording of the scene "log". That scene prints a constant from a
 // package that it imports, and creates the file "ran" to show that it has run.
-func TestASceneIsRecordedOnlyWhenItIsOutOfDate(t *testing.T) {
+func TestADemoIsRecordedOnlyWhenItIsOutOfDate(t *testing.T) {
 	const recorded = "ch02/book/recordings/log.json"
 	top := repository()
 	edit(top, "ch02/book/en/2.2.md", "Two.", "Two.\n\n<!-- cue: It grows. | log | grown -->")

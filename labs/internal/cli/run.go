@@ -17,7 +17,7 @@ import (
 //
 // The demos are chosen here because the ones in a lab's reading material are often unsuitable. They may
 // call few of the lab's functions.
-var scenes = map[string]string{
+var demos = map[string]string{
 	"1A": "./ch01-intro model",
 	"2A": "./ch02-raft election",
 	"2B": "./ch02-raft replication",
@@ -46,7 +46,7 @@ func runRun(ctx context.Context, p *program) error {
 	if err != nil {
 		return err
 	}
-	scene, ok := scenes[l.ID]
+	demo, ok := demos[l.ID]
 	if !ok {
 		return p.trace(ctx, l, state, l.Hidden.Test)
 	}
@@ -55,9 +55,9 @@ func runRun(ctx context.Context, p *program) error {
 		return err
 	}
 
-	p.say(texts.Running, scene)
+	p.say(texts.Running, demo)
 	limits := runner.Limits{Time: 30 * time.Second}
-	result, err := runner.RunProgram(ctx, o, strings.Fields(scene), limits, "LC_ALL="+p.in.String())
+	result, err := runner.RunProgram(ctx, o, strings.Fields(demo), limits, "LC_ALL="+p.in.String())
 	if refused, ok := errors.AsType[*runner.BuildError](err); ok {
 		p.say(texts.NotBuilt)
 		fmt.Fprintln(p.out, strings.TrimSpace(refused.Output))

@@ -17,13 +17,13 @@ import (
 // Every lab except 9A must have a scene, which is the program that `labs run` runs on a student's code. In both
 // languages, the file ANSWERS must also have two lists of answers for each lab. Each list must be numbered like the
 // questions under the same heading in the lab's README.
-func TestEveryLabHasASceneAndAnswers(t *testing.T) {
+func TestEveryLabHasADemoAndAnswers(t *testing.T) {
 	clone := newLearner(t).clone
 	labs, err := lab.Load(clone)
 	require.NoError(t, err)
 	for _, l := range labs {
 		if l.ID != "9A" {
-			folder, _, _ := strings.Cut(scenes[l.ID], " ")
+			folder, _, _ := strings.Cut(demos[l.ID], " ")
 			require.FileExists(t, filepath.Join(clone, folder, "main.go"), "the scene of lab %s", l.ID)
 		}
 		for _, in := range []lang.Language{lang.English, lang.Traditional} {

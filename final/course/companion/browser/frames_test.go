@@ -22,18 +22,18 @@ const misfits = `(stage => $$(".stage text").filter(text => (box => /undefined|N
 		text.getBoundingClientRect()))
 	.map(text => text.textContent))($(".stage").getBoundingClientRect())`
 
-func recordedScenes(t testing.TB) []string {
-	scenes, err := fs.Glob(project, "ch0[^2]*/book/recordings/*.json")
+func recordedDemos(t testing.TB) []string {
+	demos, err := fs.Glob(project, "ch0[^2]*/book/recordings/*.json")
 	require.NoError(t, err)
-	require.NotEmpty(t, scenes)
-	for i, file := range scenes {
-		scenes[i] = strings.TrimSuffix(strings.Replace(file, "book/recordings/", "", 1), ".json")
+	require.NotEmpty(t, demos)
+	for i, file := range demos {
+		demos[i] = strings.TrimSuffix(strings.Replace(file, "book/recordings/", "", 1), ".json")
 	}
-	return scenes
+	return demos
 }
 
-func (b *tab) openScene(scene string, l lang.Language) {
-	b.open(fmt.Sprintf("/%s/ch06-storage/book/%[1]s/6.2.1c.md?step=0&scene=%s", l, scene))
+func (b *tab) openDemo(demo string, l lang.Language) {
+	b.open(fmt.Sprintf("/%s/ch06-storage/book/%[1]s/6.2.1c.md?step=0&scene=%s", l, demo))
 	b.waitFor(`$("[data-drawing]")`)
 }
 
@@ -44,10 +44,10 @@ func TestEveryDrawingFits(t *testing.T) {
 	testenv.Long(t)
 	b := newTab(t, pages)
 	judged := map[string]bool{} // the drawings whose accessibility has been checked
-	for i, scene := range sample(recordedScenes(t), 0) {
-		b.subtest(scene, func(t *testing.T) {
+	for i, demo := range sample(recordedDemos(t), 0) {
+		b.subtest(demo, func(t *testing.T) {
 			l := lang.All[i%len(lang.All)]
-			b.openScene(scene, l)
+			b.openDemo(demo, l)
 			last := eval[int](b, `+$(".transport input").max`)
 			for _, size := range [][2]int64{{390, 800}, {1280, 720}} {
 				b.resize(size[0], size[1])

@@ -77,9 +77,9 @@ func TestEveryDrawingMoves(t *testing.T) {
 		eval[any](b, watchMotion)
 		for n, cue := range w.Cues {
 			// Once something has moved, only a cue that begins another scene can show another drawing.
-			beginsScene := n == 0 || cue.Script != w.Cues[n-1].Script
+			beginsDemo := n == 0 || cue.Script != w.Cues[n-1].Script
 			hasMoved := eval[bool](b, `($(".stage > svg")?.dataset.drawing ?? "own") in underWay`)
-			if beginsScene || !hasMoved {
+			if beginsDemo || !hasMoved {
 				b.showCue(n)
 			}
 		}

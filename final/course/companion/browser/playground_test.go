@@ -110,7 +110,7 @@ func TestThePlaygroundStartsPlainAndRespectsReducedMotion(t *testing.T) {
 	b.open("/en/playground")
 	b.waitStep(0)
 	assert.NotRegexp(t, "PreVote|matchIndex|invariants|paper", eval[string](b, `$("main").innerText.replace($("[name=scene]").innerText, "")`))
-	assert.Equal(t, len(scenario.Scenes()), eval[int](b, `$$("optgroup option").length`))
+	assert.Equal(t, len(scenario.Demos()), eval[int](b, `$$("optgroup option").length`))
 
 	b.click("#play")
 	b.waitFor(`$("[data-message]") && $(".stage svg").getAnimations({subtree: true}).length === 0`)

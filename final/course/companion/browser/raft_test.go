@@ -55,26 +55,26 @@ func (b *tab) stepBy(button string, times int) (pictures []string) {
 
 // The test steps through each scene. The last step must show the recorded sentence and the verdict on the
 // invariants. On the way back, every step must look exactly as it did on the way forward.
-func TestEachScenePlaysToItsEndAndBack(t *testing.T) {
+func TestEachDemoPlaysToItsEndAndBack(t *testing.T) {
 	testenv.Long(t)
 	b := newTab(t, pages)
 	b.resize(1280, 720)
-	for _, scene := range sample(scenario.Scenes(), 0) {
-		run, err := scene.Record(paperengine.Engine{})
+	for _, demo := range sample(scenario.Demos(), 0) {
+		run, err := demo.Record(paperengine.Engine{})
 		require.NoError(t, err)
 		last := len(run.Steps) - 1
-		b.open("/en/playground?step=0&scene=" + scene.Name)
+		b.open("/en/playground?step=0&scene=" + demo.Name)
 		b.waitStep(0)
 		forwards := b.stepBy("#next", last)
 		b.waitStep(last)
-		assert.Equal(t, run.Texts[run.Steps[last].Sentence].EN, b.text(".sentence"), scene.Name)
-		assert.Equal(t, cmp.Or(run.Texts[run.Steps[last].Broken].EN, "invariants hold"), b.text(".holds"), scene.Name)
-		assert.Empty(t, b.overlaps(".picture text"), scene.Name)
+		assert.Equal(t, run.Texts[run.Steps[last].Sentence].EN, b.text(".sentence"), demo.Name)
+		assert.Equal(t, cmp.Or(run.Texts[run.Steps[last].Broken].EN, "invariants hold"), b.text(".holds"), demo.Name)
+		assert.Empty(t, b.overlaps(".picture text"), demo.Name)
 
 		// stepBy captures the picture before each click, so it needs one more click to capture step 0.
 		backwards := b.stepBy("#previous", last+1)
 		for step, picture := range forwards {
-			require.Equal(t, picture, backwards[last-step], "%s, step %d", scene.Name, step)
+			require.Equal(t, picture, backwards[last-step], "%s, step %d", demo.Name, step)
 		}
 	}
 }

@@ -44,8 +44,8 @@ const painted = `new Promise(done => requestAnimationFrame(() => {
 func BenchmarkADrag(bench *testing.B) {
 	b := newTab(bench, pages)
 	var means []float64
-	for _, scene := range recordedScenes(bench) {
-		b.openScene(scene, lang.English)
+	for _, demo := range recordedDemos(bench) {
+		b.openDemo(demo, lang.English)
 		sum := 0.0
 		for range bench.N {
 			sum += eval[float64](b, fmt.Sprintf(painted, "End")) + eval[float64](b, fmt.Sprintf(painted, "Home"))
@@ -63,7 +63,7 @@ func BenchmarkAStep(bench *testing.B) {
 	var acts []scenario.Act
 	var do []string
 	for i := range 50 {
-		run, err := scenario.NewScene("heartbeat=3 nodes=5").Record(paperengine.Engine{}, acts...)
+		run, err := scenario.NewDemo("heartbeat=3 nodes=5").Record(paperengine.Engine{}, acts...)
 		require.NoError(bench, err)
 		act := scenario.Act{After: run.Steps[run.Start].Moves + 60, Command: fmt.Sprint("propose 3 x=", i)}
 		acts, do = append(acts, act), append(do, fmt.Sprint(act.After, " ", act.Command))

@@ -45,7 +45,7 @@ func (r Run) JSON(l lang.Language) ([]byte, error) {
 
 // Play executes the run that a query describes. It returns an error if the query is invalid.
 func Play(query url.Values) (Run, error) {
-	scene, engine, err := chosenScene(query)
+	demo, engine, err := chosenDemo(query)
 	if err != nil {
 		return Run{}, err
 	}
@@ -65,23 +65,23 @@ func Play(query url.Values) (Run, error) {
 		return Run{}, errors.New("until must be a number of moves")
 	}
 
-	recording, err := scene.RecordUntil(engine, until, acts...)
+	recording, err := demo.RecordUntil(engine, until, acts...)
 	return Run{Recording: recording}, err
 }
 
 var engines = map[string]sim.Engine{"paper": paperengine.Engine{}, "raft": raftengine.Engine{}}
 
-// chosenScene returns the scene from which a run starts, and the implementation of Raft to run it on.
-func chosenScene(query url.Values) (scenario.Scene, sim.Engine, error) {
+// chosenDemo returns the scene from which a run starts, and the implementation of Raft to run it on.
+func chosenDemo(query url.Values) (scenario.Demo, sim.Engine, error) {
 	if name := query.Get("scene"); name != "" {
-		scene, err := scenario.SceneNamed(name)
-		return scene, paperengine.Engine{}, err // the scripts refer to the message types of package paper
+		demo, err := scenario.DemoNamed(name)
+		return demo, paperengine.Engine{}, err // the scripts refer to the message types of package paper
 	}
 
 	engine := engines[cmp.Or(query.Get("engine"), "paper")]
 	nodes := cmp.Or(query.Get("nodes"), "5")
 	if engine == nil || len(nodes) != 1 || nodes < "1" || nodes > "9" {
-		return scenario.Scene{}, nil, errors.New("the engine must be paper or raft, and a cluster has 1 to 9 nodes")
+		return scenario.Demo{}, nil, errors.New("the engine must be paper or raft, and a cluster has 1 to 9 nodes")
 	}
 
 	settings := "heartbeat=3 nodes=" + nodes // a heartbeat on every tick would drown out everything else
@@ -90,5 +90,5 @@ func chosenScene(query url.Values) (scenario.Scene, sim.Engine, error) {
 			settings += " " + option
 		}
 	}
-	return scenario.NewScene(settings), engine, nil
+	return scenario.NewDemo(settings), engine, nil
 }

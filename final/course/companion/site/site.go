@@ -91,15 +91,15 @@ func addressesOf(project fs.FS) []string {
 		"", "playground", "game", "live", "contents", "code",
 		"index.json", "conversions.json", "lines.json",
 	}
-	for _, scene := range scenario.Scenes() {
-		all = append(all, "run.json?scene="+scene.Name)
+	for _, demo := range scenario.Demos() {
+		all = append(all, "run.json?scene="+demo.Name)
 	}
 
 	// A recorded scene is named after its chapter and its file, except in chapter 2, where the chapter is left out.
-	sceneOf := strings.NewReplacer("ch02-raft/book/recordings/", "", "book/recordings/", "", ".json", "")
+	demoOf := strings.NewReplacer("ch02-raft/book/recordings/", "", "book/recordings/", "", ".json", "")
 	recordings, _ := fs.Glob(project, "*/book/recordings/*.json") // the pattern is well-formed
 	for _, file := range recordings {
-		all = append(all, "run.json?scene="+sceneOf.Replace(file))
+		all = append(all, "run.json?scene="+demoOf.Replace(file))
 	}
 
 	_ = fs.WalkDir(project, ".", func(name string, _ fs.DirEntry, _ error) error {
