@@ -1,7 +1,7 @@
 // Package companion is a web site that shows the book's walks, the code and animated pictures side by side.
 // It is served to a browser on the local machine. A walk is a Markdown page that leads through the code in a
 // series of stops, each of which is about one declaration. A cue is a link in a walk that moves the picture
-// to a particular step of a scene, which is a scripted run of the real code.
+// to a particular step of a demo, which is a scripted run of the real code.
 //
 // A URL consists of a language and the path of a file in the project, as in /en/ch02-raft/book/en/2.2.md.
 // Relative links in the Markdown therefore work unchanged, and the same text serves both here and on a code
@@ -21,8 +21,8 @@
 //	cues.go       adds the picture to a walk; words.go has its labels
 //	raft.go       serves the runs of Raft for chapter 2 and the playground; playground/ executes them
 //	game.go       renders the game "Lose a write"; game/ holds its levels and plays the moves
-//	frames.go     serves the recorded scenes for the other chapters
-//	without.go    adds the variants of a scene in which a bug has been planted
+//	frames.go     serves the recorded demos for the other chapters
+//	without.go    adds the variants of a demo in which a bug has been planted
 //	simulator.go  compiles the Raft simulator to WebAssembly, with or without a planted bug
 //	rules.go      finds the code that implements each rule of the Raft paper
 //	home.go       renders the front door, a map on which a put travels through the lessons
@@ -104,7 +104,7 @@ type companion struct {
 	bridge    func() walk.Bridge
 	comments  func() walk.Comments
 	etcd      etcdSource
-	played    sync.Map // caches the playground.Run of each scene that a walk refers to, by the scene's name
+	played    sync.Map // caches the playground.Run of each demo that a walk refers to, by the demo's name
 
 	compiling sync.Mutex // held while a simulator is being compiled
 	compiled  sync.Map   // holds the content of each file under /static/wasm/, by the file's name
@@ -131,7 +131,7 @@ func New(o Options) http.Handler {
 	} else if o.Drill != nil {
 		first += "live"
 	} else if o.File != nil {
-		first += "playground?scene=" + fileDemo
+		first += "playground?demo=" + fileDemo
 	}
 	mux.Handle("GET /{$}", http.RedirectHandler(first, http.StatusFound))
 	mux.HandleFunc("GET /game", func(w http.ResponseWriter, r *http.Request) {

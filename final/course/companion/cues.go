@@ -13,9 +13,9 @@ import (
 	"insideetcd/final/course/walk"
 )
 
-// A moment identifies one step of a scene. A scene is a scripted run of the real code, shown as an animation.
+// A moment identifies one step of a demo. A demo is a scripted run of the real code, shown as an animation.
 type moment struct {
-	Demo string `json:"scene"`
+	Demo string `json:"demo"`
 	Step int    `json:"step"`
 }
 
@@ -27,7 +27,7 @@ type pane struct {
 	Bugs  []bugRun          `json:"bugs"`
 
 	// These fields are set only if the pane shows Raft.
-	Demos []demoChoice `json:"scenes"`
+	Demos []demoChoice `json:"demos"`
 	Rules []ruleCode   `json:"-"`
 }
 
@@ -120,7 +120,7 @@ func (c *companion) findCue(w walk.Walk, written walk.Cue) (cue, error) {
 	return found, err
 }
 
-// findMoment returns the scene and the step to which a cue in a walk refers.
+// findMoment returns the demo and the step to which a cue in a walk refers.
 func (c *companion) findMoment(written walk.Cue) (moment, error) {
 	// Only chapter 2's scripts are divided into paragraphs. A cue without a paragraph names a frame of a recording.
 	if written.Paragraph == 0 {
@@ -136,7 +136,7 @@ func (c *companion) findMoment(written walk.Cue) (moment, error) {
 	name := cmp.Or(written.Bug, demo.Name)
 	run, isCached := c.played.Load(name)
 	if !isCached {
-		run, err = c.run(url.Values{"scene": {name}})
+		run, err = c.run(url.Values{"demo": {name}})
 		if err != nil {
 			return moment{}, err
 		}

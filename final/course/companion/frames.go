@@ -12,15 +12,15 @@ import (
 	"insideetcd/final/course/walk"
 )
 
-// Outside of chapter 2, an animated picture shows a fixed series of frames. The scenes that produce those frames need
+// Outside of chapter 2, an animated picture shows a fixed series of frames. The demos that produce those frames need
 // virtual time, files or a planted bug, so they cannot run while an HTTP request is being served. Instead, go generate
 // records them in advance.
 
-// isFrames reports whether the named scene is a fixed series of recorded frames, as opposed to a run of chapter 2's
-// Raft simulator. A scene made of frames has a name that begins with its chapter, as in ch06-storage/mvcc.
+// isFrames reports whether the named demo is a fixed series of recorded frames, as opposed to a run of chapter 2's
+// Raft simulator. A demo made of frames has a name that begins with its chapter, as in ch06-storage/mvcc.
 func isFrames(demo string) bool { return strings.Contains(demo, "/") }
 
-// readFrames returns the recording of a scene, as JSON.
+// readFrames returns the recording of a demo, as JSON.
 func (c *companion) readFrames(demo string) ([]byte, error) {
 	chapter, name, _ := strings.Cut(demo, "/")
 	if c.Project != nil {
@@ -28,10 +28,10 @@ func (c *companion) readFrames(demo string) ([]byte, error) {
 			return text, nil
 		}
 	}
-	return nil, fmt.Errorf("there is no scene %.40q; go generate ./... records the scenes that cues refer to", demo)
+	return nil, fmt.Errorf("there is no demo %.40q; go generate ./... records the demos that cues refer to", demo)
 }
 
-// findFrame returns the index of the named frame in a scene.
+// findFrame returns the index of the named frame in a demo.
 func (c *companion) findFrame(demo, name string) (int, error) {
 	text, err := c.readFrames(demo)
 	if err != nil {
@@ -44,7 +44,7 @@ func (c *companion) findFrame(demo, name string) (int, error) {
 
 	i := slices.IndexFunc(picture.Frames, func(f lang.Frame) bool { return f.Name == name })
 	if i < 0 {
-		return 0, fmt.Errorf("scene %s has no frame %q", demo, name)
+		return 0, fmt.Errorf("demo %s has no frame %q", demo, name)
 	}
 	return i, nil
 }

@@ -11,7 +11,7 @@ import (
 	"insideetcd/final/course/walk"
 )
 
-// Outside the Raft simulator, a scene is a series of named frames, and a cue is a sentence of a walk that shows one
+// Outside the Raft simulator, a demo is a series of named frames, and a cue is a sentence of a walk that shows one
 // of them. If the cue names a planted bug, its frame must differ from the same frame without the bug. Cues for the
 // Raft simulator have a paragraph number, and are skipped.
 func TestAPlantedBugChangesThePicture(t *testing.T) {
@@ -21,7 +21,7 @@ func TestAPlantedBugChangesThePicture(t *testing.T) {
 	states := func(demo string) map[string]string {
 		var picture lang.Picture
 		text, err := c.readFrames(demo)
-		require.NoError(t, err, "a scene is recorded only if a cue refers to it")
+		require.NoError(t, err, "a demo is recorded only if a cue refers to it")
 		require.NoError(t, json.Unmarshal(text, &picture))
 		_, err = fs.Stat(embedded, "static/drawings/"+picture.Drawing+".js")
 		require.NoError(t, err)

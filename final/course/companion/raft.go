@@ -12,18 +12,18 @@ import (
 	"insideetcd/final/course/walk"
 )
 
-// fileDemo is the scene name that selects the recording in Options.File. All other Raft scenes are named
-// after a planted bug or after one of chapter 2's scenes.
+// fileDemo is the demo name that selects the recording in Options.File. All other Raft demos are named
+// after a planted bug or after one of chapter 2's demos.
 const fileDemo = "file"
 
-// A demoChoice is an item in the menu of scenes.
+// A demoChoice is an item in the menu of demos.
 type demoChoice struct {
 	Name  string `json:"name"`
 	Topic string `json:"topic"`
 	Title string `json:"title"`
 }
 
-// offerScripts fills the pane's menu with the scenes that belong to the given scripts of chapter 2. It also gives the
+// offerScripts fills the pane's menu with the demos that belong to the given scripts of chapter 2. It also gives the
 // pane the code that implements each rule of the Raft paper.
 func (c *companion) offerScripts(p *page, pane *pane, scripts []string) {
 	pane.Rules = c.ruleCodes(p)
@@ -64,7 +64,7 @@ func (c *companion) playground(p *page) {
 	p.render(http.StatusOK, "playground")
 }
 
-// serveRun responds with the steps of the scene that the query describes, or with a plain-text error.
+// serveRun responds with the steps of the demo that the query describes, or with a plain-text error.
 func (c *companion) serveRun(p *page) {
 	text, err := c.runJSON(p.r.URL.Query(), p.In)
 	if err != nil {
@@ -75,9 +75,9 @@ func (c *companion) serveRun(p *page) {
 	_, _ = p.w.Write(text)
 }
 
-// runJSON returns either the recorded frames of a scene or a playground.Run, as JSON in the given language.
+// runJSON returns either the recorded frames of a demo or a playground.Run, as JSON in the given language.
 func (c *companion) runJSON(query url.Values, l lang.Language) ([]byte, error) {
-	if demo := query.Get("scene"); isFrames(demo) {
+	if demo := query.Get("demo"); isFrames(demo) {
 		frames, err := c.readFrames(demo)
 		return translate(frames, l), err
 	}
@@ -88,10 +88,10 @@ func (c *companion) runJSON(query url.Values, l lang.Language) ([]byte, error) {
 	return run.JSON(l)
 }
 
-// run returns the simulated Raft run that query describes. If the scene was recorded in advance, as
-// scenes with a planted bug are, run returns that recording. Otherwise it runs the simulator.
+// run returns the simulated Raft run that query describes. If the demo was recorded in advance, as
+// demos with a planted bug are, run returns that recording. Otherwise it runs the simulator.
 func (c *companion) run(query url.Values) (playground.Run, error) {
-	name := query.Get("scene")
+	name := query.Get("demo")
 	if name == fileDemo && c.File != nil {
 		return playground.Run{Recording: *c.File, Fixed: true}, nil
 	}

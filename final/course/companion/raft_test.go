@@ -31,7 +31,7 @@ func fetch(t *testing.T, query string) (r playground.Run) {
 }
 
 // A cue is a sentence of a walk that moves the picture to a certain moment. That moment must exist and, in a Raft
-// scene, must contain the node or entry that the cue highlights. The rendered page must have a link for every cue.
+// demo, must contain the node or entry that the cue highlights. The rendered page must have a link for every cue.
 func TestEveryCueIsPlayed(t *testing.T) {
 	c := &companion{Options: Options{Project: thisProject()}}
 	walks, err := walk.Read(c.Project, lang.English)
@@ -45,7 +45,7 @@ func TestEveryCueIsPlayed(t *testing.T) {
 			if !assert.NoError(t, err, at) || isFrames(found.Demo) {
 				continue
 			}
-			run, err := c.run(url.Values{"scene": {found.Demo}})
+			run, err := c.run(url.Values{"demo": {found.Demo}})
 			require.NoError(t, err, at)
 
 			// A mark can end with the name of a view, as in "S1 lease".
@@ -78,15 +78,15 @@ func marks(run playground.Run, step int) []string {
 
 // Walk 2.2 has a cue for the key moment in Figure 8 of the Raft paper: the leader of term 3 knows that a majority
 // has entry 2, but must not commit it, because the entry is from term 1. The cue must point to that step of the
-// scene, and to the line of code that compares the terms.
+// demo, and to the line of code that compares the terms.
 func TestFigure8HasItsDecisiveMoment(t *testing.T) {
 	page := visit(thesePages(), "/en/ch02-raft/book/en/2.2.md").Body.String()
-	cue := regexp.MustCompile(`data-scene="figure8" data-step="(\d+)" data-mark="2/t1" data-code="stop4" data-first="(\d+)"`).FindStringSubmatch(page)
+	cue := regexp.MustCompile(`data-demo="figure8" data-step="(\d+)" data-mark="2/t1" data-code="stop4" data-first="(\d+)"`).FindStringSubmatch(page)
 	require.NotNil(t, cue)
 	require.Regexp(t, `data-n="`+cue[2]+`"><span>[^\n]{0,60}term != s.currentTerm`, page)
 
 	step, _ := strconv.Atoi(cue[1])
-	moment := fetch(t, "scene=figure8").Steps[step]
+	moment := fetch(t, "demo=figure8").Steps[step]
 	require.Equal(t, "Leaders 4 old term", moment.Rule.Name)
 	require.Subset(t, moment.Rule.Values, map[string]string{
 		"p.matchIndex":  "matchIndex = [3 2 2 0 0]",
@@ -99,7 +99,7 @@ func TestFigure8HasItsDecisiveMoment(t *testing.T) {
 		"S1 knows of a majority, and has not committed")
 }
 
-// A walk of chapter 2 can show the same scene twice: with a planted bug that removes a rule, and with the rule.
+// A walk of chapter 2 can show the same demo twice: with a planted bug that removes a rule, and with the rule.
 // Only the run with the bug may end in a broken invariant. That run is a recording, so the reader cannot change it,
 // which is what Fixed means.
 func TestWithoutItsRuleEachWalkEndsInABrokenInvariant(t *testing.T) {
@@ -112,11 +112,11 @@ func TestWithoutItsRuleEachWalkEndsInABrokenInvariant(t *testing.T) {
 		if w.Chapter == "ch02-raft" && at >= 0 {
 			page := visit(thesePages(), "/en/"+w.File()).Body.String()
 
-			// The page highlights the lines that the bug removes. Its JSON field "with" names the scene with the
+			// The page highlights the lines that the bug removes. Its JSON field "with" names the demo with the
 			// rule.
 			require.Contains(t, page, `class="now cut"`, w.File())
 			with := regexp.MustCompile(`with&#34;:&#34;([a-z][\w-]+)`).FindStringSubmatch(page)[1]
-			broken, whole := fetch(t, "scene="+w.Runs[at].Planted()), fetch(t, "scene="+with)
+			broken, whole := fetch(t, "demo="+w.Runs[at].Planted()), fetch(t, "demo="+with)
 			require.True(t, broken.Fixed)
 			require.NotZero(t, broken.Steps[len(broken.Steps)-1].Broken, w.File())
 			require.Zero(t, whole.Steps[len(whole.Steps)-1].Broken, w.File())
@@ -131,16 +131,16 @@ func TestEachKindOfRefusedVoteHasADemo(t *testing.T) {
 		"prevote-3":  "PreVote 2 refused",
 	} {
 		firesRule := func(s record.Step) bool { return s.Rule != nil && s.Rule.Name == rule }
-		require.True(t, slices.ContainsFunc(fetch(t, "scene="+demo).Steps, firesRule), rule)
+		require.True(t, slices.ContainsFunc(fetch(t, "demo="+demo).Steps, firesRule), rule)
 	}
 }
 
 // A recording from a file is marked as fixed, which means that the reader can watch it but cannot change the run.
 func TestARecordingFileOpensInThePlayground(t *testing.T) {
-	recording := fetch(t, "scene=election").Recording
+	recording := fetch(t, "demo=election").Recording
 	pages := New(Options{File: &recording})
-	require.Equal(t, "/en/playground?scene=file", visit(pages, "/").Header().Get("Location"))
-	require.Contains(t, visit(pages, "/en/run.json?scene=file").Body.String(), `"fixed":true`)
+	require.Equal(t, "/en/playground?demo=file", visit(pages, "/").Header().Get("Location"))
+	require.Contains(t, visit(pages, "/en/run.json?demo=file").Body.String(), `"fixed":true`)
 }
 
 func TestEveryRuleHasCodeAndAChineseText(t *testing.T) {
@@ -192,21 +192,21 @@ func TestBothEnginesSurviveTheCrashOfTheirLeader(t *testing.T) {
 // crashes S2 after the first move.
 func TestABadRunIsRefused(t *testing.T) {
 	for query, want := range map[string]string{
-		"scene=../go.mod":                        "no scene",
-		"scene=../../../labs/bugs/ch02":          "no scene",
-		"scene=file":                             "no scene",
-		"engine=etcd":                            "paper or raft",
-		"nodes=63":                               "1 to 9",
-		"nodes=0":                                "1 to 9",
-		"do=crash":                               "is not an act",
-		"do=1":                                   "is not an act",
-		"do=-1+heal":                             "must follow move",
-		"do=1+crash":                             "an argument is missing",
-		"do=1+crash+1,2+propose+1+x=1":           "not running",
-		"do=1+expect+linearizable":               "is not an act",
-		"do=" + strings.Repeat("1+heal,", 1000):  "at most 100",
-		"do=1+heal+" + strings.Repeat("x", 1e6):  "acts are short",
-		"scene=" + strings.Repeat("%3Cb%3E", 99): "no scene",
+		"demo=../go.mod":                        "no demo",
+		"demo=../../../labs/bugs/ch02":          "no demo",
+		"demo=file":                             "no demo",
+		"engine=etcd":                           "paper or raft",
+		"nodes=63":                              "1 to 9",
+		"nodes=0":                               "1 to 9",
+		"do=crash":                              "is not an act",
+		"do=1":                                  "is not an act",
+		"do=-1+heal":                            "must follow move",
+		"do=1+crash":                            "an argument is missing",
+		"do=1+crash+1,2+propose+1+x=1":          "not running",
+		"do=1+expect+linearizable":              "is not an act",
+		"do=" + strings.Repeat("1+heal,", 1000): "at most 100",
+		"do=1+heal+" + strings.Repeat("x", 1e6): "acts are short",
+		"demo=" + strings.Repeat("%3Cb%3E", 99): "no demo",
 	} {
 		response := visit(thesePages(), "/en/run.json?"+query)
 		require.Equal(t, http.StatusBadRequest, response.Code, want)

@@ -12,11 +12,11 @@ import (
 	"insideetcd/final/course/walk"
 )
 
-// A bugRun is a run of a scene with a deliberate bug in the code. The run shows what goes wrong when a rule
+// A bugRun is a run of a demo with a deliberate bug in the code. The run shows what goes wrong when a rule
 // is left out. Planting the bug requires a compiler, so go generate records these runs in advance.
 type bugRun struct {
 	moment        // the step at which this run diverges from the correct run
-	With   string `json:"with"` // the name of the scene with the correct run
+	With   string `json:"with"` // the name of the demo with the correct run
 	Main   bool   `json:"main"` // whether the walk's section "Without this rule" is about this bug; pressing w plays it
 	Code   *code  `json:"-"`    // the function that contains the bug
 }

@@ -79,7 +79,7 @@ var paneWords = map[string]lang.Text{
 	"previous": {EN: "Previous step", ZH: "上一步"},
 	"next":     {EN: "Next step", ZH: "下一步"},
 	"time":     {EN: "Time", ZH: "時間"},
-	"scene":    {EN: "Scene", ZH: "場景"},
+	"demo":     {EN: "Demo", ZH: "示範"},
 	"new":      {EN: "Free play", ZH: "自由操作"},
 	"nodes":    {EN: "Nodes", ZH: "節點數"},
 	"count":    {EN: "{} nodes", ZH: "{}個節點"},

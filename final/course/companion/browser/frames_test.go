@@ -33,13 +33,13 @@ func recordedDemos(t testing.TB) []string {
 }
 
 func (b *tab) openDemo(demo string, l lang.Language) {
-	b.open(fmt.Sprintf("/%s/ch06-storage/book/%[1]s/6.2.1c.md?step=0&scene=%s", l, demo))
+	b.open(fmt.Sprintf("/%s/ch06-storage/book/%[1]s/6.2.1c.md?step=0&demo=%s", l, demo))
 	b.waitFor(`$("[data-drawing]")`)
 }
 
-// The test views recorded scenes at the size of a phone and of a laptop, and checks up to 8 frames of each. No
+// The test views recorded demos at the size of a phone and of a laptop, and checks up to 8 frames of each. No
 // label may stick out of the picture, overlap another, or show a value such as NaN. Unless the full suite is
-// requested, sample picks one scene in six.
+// requested, sample picks one demo in six.
 func TestEveryDrawingFits(t *testing.T) {
 	testenv.Long(t)
 	b := newTab(t, pages)
@@ -81,7 +81,7 @@ func (b *tab) showFrame(step int, width int64) {
 // record. The key w then switches to the run with the planted bug, which marks a record as broken.
 func TestTheHandleDragsACompaction(t *testing.T) {
 	b := newTab(t, pages)
-	b.open("/en/ch06-storage/book/en/6.2.1d.md?scene=ch06-storage/mvcc&step=14")
+	b.open("/en/ch06-storage/book/en/6.2.1d.md?demo=ch06-storage/mvcc&step=14")
 	b.waitStep(14)
 	assert.Equal(t, 2, eval[int](b, `$$("[data-record]:has(.gone)").length`))
 
@@ -113,7 +113,7 @@ func TestAChannelIsCutAndRestored(t *testing.T) {
 	b.waitFor(`$('[data-channel="stream msgapp"] [data-fate=arrived]')`)
 }
 
-// The key p hides the text and enlarges the picture, and PageDown then moves to the next scene that the text
+// The key p hides the text and enlarges the picture, and PageDown then moves to the next demo that the text
 // refers to. The mode is part of the address, so it survives a reload. Escape ends it.
 func TestPresentationModeShowsOnlyThePicture(t *testing.T) {
 	b := newTab(t, pages)

@@ -24,11 +24,11 @@ func (b *tab) pressUntil(button, effect string) {
 
 func (b *tab) typeIntoTheMap(line string) {
 	b.t.Helper()
-	b.waitFor(`$(".stage .leader") && ($("#tour input").value = %q)`, line)
+	b.waitFor(`$(".stage .leader") && ($("#welcome input").value = %q)`, line)
 }
 
-// finishTour follows the three prompts, and expects the value to survive.
-func (b *tab) finishTour(value string) {
+// finishWelcome follows the three prompts, and expects the value to survive.
+func (b *tab) finishWelcome(value string) {
 	b.t.Helper()
 	b.pressUntil("#kill", "#read")
 	b.waitFor(`$(".stage .down") && $(".stage .leader")`)
@@ -61,10 +61,10 @@ func TestTheFrontDoorOfARunningCluster(t *testing.T) {
 		b.allowMotion()
 		eval[any](b, watchMotion)
 		b.typeIntoTheMap(`put "my key" '<b> 你好'`)
-		b.pressUntil("#tour form button", "#kill")
+		b.pressUntil("#welcome form button", "#kill")
 		assert.Regexp(t, `request.*entry.*copy m.*saved m.*counted m.*value.*response`, eval[string](b, `underWay.own.join()`))
 		assert.Regexp(t, `^\d+\.\d\d ms$`, b.text("[data-clock]"))
-		b.finishTour("<b> 你好")
+		b.finishWelcome("<b> 你好")
 
 		b.open("/")
 		b.waitFor(`$$(".stage .follower").length === 2`) // the killed member is back
@@ -74,7 +74,7 @@ func TestTheFrontDoorOfARunningCluster(t *testing.T) {
 		b := openFrontDoor(t, cluster)
 		b.allowMotion()
 		b.typeIntoTheMap("put a 1")
-		b.pressUntil("#tour form button", ".stage .motion")
+		b.pressUntil("#welcome form button", ".stage .motion")
 
 		// Timers would have to fire for the animation to end by itself.
 		eval[any](b, `window.setTimeout = () => {}`)
@@ -90,13 +90,13 @@ func TestTheFrontDoorOfARunningCluster(t *testing.T) {
 			"put a 1 --lease=12345": "lease not found",
 		} {
 			b.typeIntoTheMap(line)
-			b.waitFor(`$("[role=alert]")?.textContent.includes(%q) || $("#tour form button").click()`, message)
+			b.waitFor(`$("[role=alert]")?.textContent.includes(%q) || $("#welcome form button").click()`, message)
 			assert.False(t, eval[bool](b, `!!$("[data-thing=response], #kill")`), line)
 		}
 		b.typeIntoTheMap("etcdctl put a 1")
-		b.pressUntil("#tour form button", "#kill")
+		b.pressUntil("#welcome form button", "#kill")
 		b.typeIntoTheMap("get a")
-		b.waitFor(`$(".sentence").textContent === "get a → 1" || $("#tour form button").click()`)
+		b.waitFor(`$(".sentence").textContent === "get a → 1" || $("#welcome form button").click()`)
 	})
 
 	t.Run("the server goes away", func(t *testing.T) {
@@ -119,12 +119,12 @@ func TestTheFrontDoorOfARunningCluster(t *testing.T) {
 		b := openFrontDoor(t, cluster)
 		b.waitFor(`$$(".stage .down").length === 2`)
 		b.waitSentence("has no leader")
-		b.click("#tour form button")
+		b.click("#welcome form button")
 		b.waitFor(`$("[role=alert]")`)
 
 		// The button brings back only m1, which is enough for a majority.
 		b.pressUntil("#revive", ".stage .leader")
-		b.pressUntil("#tour form button", "[data-thing=response]")
+		b.pressUntil("#welcome form button", "[data-thing=response]")
 		assert.Equal(t, "Bring m2 back", b.text("#revive"), "killing the leader now would leave no majority")
 	})
 }
@@ -144,9 +144,9 @@ func TestTheFrontDoorWithRealEtcd(t *testing.T) {
 			cluster, _ := startCluster(t, flags...)
 			b := openFrontDoor(t, cluster)
 			b.typeIntoTheMap("put color blue")
-			b.pressUntil("#tour form button", "#kill")
+			b.pressUntil("#welcome form button", "#kill")
 			assert.Contains(t, b.text(".narration p"), "could not be traced")
-			b.finishTour("blue")
+			b.finishWelcome("blue")
 		})
 	}
 }
@@ -161,7 +161,7 @@ func TestTheFrontDoorPlaysARecording(t *testing.T) {
 	b.click("#back")
 	b.waitFor(`$("[data-thing=value]") && !$("[data-thing=response]")`)
 	b.click("#forward")
-	b.finishTour("hello")
+	b.finishWelcome("hello")
 }
 
 // watchTheMap keeps each sentence that the front door shows, with the marked station and the wires that are in use.
@@ -169,7 +169,7 @@ const watchTheMap = `(window.shown = new Set(), new MutationObserver(() => {
 	const station = $(".station:has(.marked) .title").textContent;
 	const wires = $$("[data-wire]:not(.unused)").map(wire => wire.dataset.wire);
 	shown.add([$(".sentence").textContent, station, wires.join(" ")].join(" | "));
-}).observe($("#tour"), {childList: true, characterData: true, subtree: true}))`
+}).observe($("#welcome"), {childList: true, characterData: true, subtree: true}))`
 
 // In the recording, m2 is killed and m3 takes over, so only m1 can reply to the heartbeat. Each expected line has a
 // sentence of the page, the highlighted part of the map, and the wires that are in use.

@@ -31,7 +31,7 @@ func (b *tab) scrollParagraph(n int, fraction float64) bool {
 // showsCue is a condition that holds if the picture is at the moment of the cue with the given index.
 const showsCue = `(cue => cue?.ariaCurrent && $(".count b")?.textContent === cue.dataset.step)($$(".cue")[%d])`
 
-// showsStart is a condition that holds if the picture is at the beginning of a scene, and no cue is playing.
+// showsStart is a condition that holds if the picture is at the beginning of a demo, and no cue is playing.
 const showsStart = `$(".count b")?.textContent === "0" && !$(".cue[aria-current]")`
 
 // A cue is a sentence that moves the picture to a certain moment. It must play when its paragraph reaches the

@@ -76,7 +76,7 @@ func TestEveryDrawingMoves(t *testing.T) {
 		b.open("/en/" + w.File())
 		eval[any](b, watchMotion)
 		for n, cue := range w.Cues {
-			// Once something has moved, only a cue that begins another scene can show another drawing.
+			// Once something has moved, only a cue that begins another demo can show another drawing.
 			beginsDemo := n == 0 || cue.Script != w.Cues[n-1].Script
 			hasMoved := eval[bool](b, `($(".stage > svg")?.dataset.drawing ?? "own") in underWay`)
 			if beginsDemo || !hasMoved {

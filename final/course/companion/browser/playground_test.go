@@ -103,13 +103,13 @@ func TestALongRunContinuesToItsLimit(t *testing.T) {
 	b.waitStep(0)
 }
 
-// At first, the playground shows no technical terms outside its list of scenes. It plays without animations,
+// At first, the playground shows no technical terms outside its list of demos. It plays without animations,
 // because a new tab asks for reduced motion. The rules of Raft appear once the reader asks for the internals.
 func TestThePlaygroundStartsPlainAndRespectsReducedMotion(t *testing.T) {
 	b := newTab(t, pages)
 	b.open("/en/playground")
 	b.waitStep(0)
-	assert.NotRegexp(t, "PreVote|matchIndex|invariants|paper", eval[string](b, `$("main").innerText.replace($("[name=scene]").innerText, "")`))
+	assert.NotRegexp(t, "PreVote|matchIndex|invariants|paper", eval[string](b, `$("main").innerText.replace($("[name=demo]").innerText, "")`))
 	assert.Equal(t, len(scenario.Demos()), eval[int](b, `$$("optgroup option").length`))
 
 	b.click("#play")

@@ -53,7 +53,7 @@ func (b *tab) stepBy(button string, times int) (pictures []string) {
 	return pictures
 }
 
-// The test steps through each scene. The last step must show the recorded sentence and the verdict on the
+// The test steps through each demo. The last step must show the recorded sentence and the verdict on the
 // invariants. On the way back, every step must look exactly as it did on the way forward.
 func TestEachDemoPlaysToItsEndAndBack(t *testing.T) {
 	testenv.Long(t)
@@ -63,7 +63,7 @@ func TestEachDemoPlaysToItsEndAndBack(t *testing.T) {
 		run, err := demo.Record(paperengine.Engine{})
 		require.NoError(t, err)
 		last := len(run.Steps) - 1
-		b.open("/en/playground?step=0&scene=" + demo.Name)
+		b.open("/en/playground?step=0&demo=" + demo.Name)
 		b.waitStep(0)
 		forwards := b.stepBy("#next", last)
 		b.waitStep(last)
@@ -84,7 +84,7 @@ func TestEachDemoPlaysToItsEndAndBack(t *testing.T) {
 // is overwritten too, but it was never committed, so the invariants hold.
 func TestFigure8WithAndWithoutItsRule(t *testing.T) {
 	b := newTab(t, pages)
-	b.open(replication + "?scene=figure8&step=92")
+	b.open(replication + "?demo=figure8&step=92")
 	b.waitSentence("it is still not committed")
 	assert.Equal(t, "term = 1,  currentTerm = 3", b.text("#code .now .value"))
 
@@ -123,7 +123,7 @@ func TestAFailureOpensAtItsStep(t *testing.T) {
 
 func TestKeysAndTheStripMoveThroughTime(t *testing.T) {
 	b := newTab(t, pages)
-	b.open(replication + "?scene=figure8&step=0")
+	b.open(replication + "?demo=figure8&step=0")
 	b.waitStep(0)
 	last := eval[int](b, `+$(".strip").ariaValueMax`)
 	b.press(kb.End + kb.ArrowLeft)
@@ -131,7 +131,7 @@ func TestKeysAndTheStripMoveThroughTime(t *testing.T) {
 	b.press(kb.Home + kb.ArrowRight)
 	b.waitStep(1)
 
-	// The strip is the timeline. The click hits its center, which is within a few steps of the middle of the scene.
+	// The strip is the timeline. The click hits its center, which is within a few steps of the middle of the demo.
 	b.click(".strip")
 	b.waitFor(`Math.abs($(".count b").textContent - %d) < 9`, last/2)
 }
@@ -139,7 +139,7 @@ func TestKeysAndTheStripMoveThroughTime(t *testing.T) {
 func TestAMessageTravelsBeforeItsReceiverChanges(t *testing.T) {
 	b := newTab(t, pages)
 	command(b, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{}) // with motion
-	b.open("/en/playground?scene=election&step=2")
+	b.open("/en/playground?demo=election&step=2")
 	b.waitStep(2)
 	const request = `$("%s .reach").getBoundingClientRect().y`
 	sent := eval[float64](b, fmt.Sprintf(request, ".stage"))
@@ -295,7 +295,7 @@ func TestReadingMovesPictureAndCode(t *testing.T) {
 	assert.Equal(t, 1, eval[int](b, `$$(".stage .marked").length`), "one band for the three copies")
 	assert.Contains(t, b.text(".stage .note"), "three copies")
 
-	// The cue shows step 92 of its scene. Go back one step.
+	// The cue shows step 92 of its demo. Go back one step.
 	b.press(kb.ArrowLeft)
 	b.waitStep(91)
 	before := eval[string](b, seen)
@@ -358,11 +358,11 @@ func TestFaultsByMouseAndByKeyboard(t *testing.T) {
 	}
 }
 
-// Dropping a message at step 16 of a recorded scene starts an alternative run. The browser's Back button
+// Dropping a message at step 16 of a recorded demo starts an alternative run. The browser's Back button
 // returns to the original one.
 func TestActingInThePastBeginsABranch(t *testing.T) {
 	b := newTab(t, pages)
-	b.open(replication + "?scene=replication&step=16")
+	b.open(replication + "?demo=replication&step=16")
 	b.click("[data-message] .reach")
 	b.click("[data-act^=drop]")
 	b.waitSentence("from S1 does not reach S2")
@@ -375,7 +375,7 @@ func TestActingInThePastBeginsABranch(t *testing.T) {
 func TestTheRaftPagesAreAccessible(t *testing.T) {
 	b := newTab(t, pages)
 	for _, address := range []string{
-		replication + "?scene=figure8&step=92#stop4",
+		replication + "?demo=figure8&step=92#stop4",
 		"/zh-TW/playground?nodes=9&step=20",
 	} {
 		b.resize(1440, 900)
@@ -391,7 +391,7 @@ func TestTheRaftPagesAreAccessible(t *testing.T) {
 	assert.Empty(t, b.findings(), "the menu")
 }
 
-// The playground must report first an unknown scene, and then a server that does not respond. Once the server is
+// The playground must report first an unknown demo, and then a server that does not respond. Once the server is
 // back, the playground must recover by itself.
 func TestThePlaygroundSaysWhatIsWrong(t *testing.T) {
 	var gone atomic.Bool
@@ -401,8 +401,8 @@ func TestThePlaygroundSaysWhatIsWrong(t *testing.T) {
 		}
 		pages.ServeHTTP(w, r)
 	}))
-	b.open("/en/playground?scene=<b>")
-	assert.Contains(t, b.text("[role=alert]"), `no scene "<b>"`)
+	b.open("/en/playground?demo=<b>")
+	assert.Contains(t, b.text("[role=alert]"), `no demo "<b>"`)
 	gone.Store(true)
 	b.click("#pane button")
 	b.waitFor(`$("[role=alert]").textContent.includes("is not responding")`)

@@ -25,7 +25,7 @@ func newGameTab(t *testing.T) *tab {
 }
 
 // One page loads two builds of the simulator at the same time: a correct one, and one that grants votes without
-// comparing logs. They must not affect each other, so their results differ only in a scene that needs the
+// comparing logs. They must not affect each other, so their results differ only in a demo that needs the
 // comparison.
 func TestBuildsWithAndWithoutABugShareAPage(t *testing.T) {
 	// The query gives the test its own copy of the module, without the builds that the page loads.
@@ -56,5 +56,5 @@ func TestBuildsWithAndWithoutABugShareAPage(t *testing.T) {
 		return eval[bool](b, fmt.Sprintf(`JSON.stringify(broken(%[1]q)) === JSON.stringify(correct(%[1]q))`, query))
 	}
 	assert.True(t, agree("nodes=3"), "the rule does not matter while all logs are equal")
-	assert.False(t, agree("scene=election-3"), "only one of the builds lacks the rule")
+	assert.False(t, agree("demo=election-3"), "only one of the builds lacks the rule")
 }

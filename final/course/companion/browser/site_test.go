@@ -75,7 +75,7 @@ func TestTheSite(t *testing.T) {
 	t.Run("the cluster is a recording", theClusterIsARecording)
 	t.Run("without WebAssembly", func(t *testing.T) {
 		b := newTab(t, pages)
-		b.open(replication + "?scene=replication&step=16")
+		b.open(replication + "?demo=replication&step=16")
 		eval[bool](b, `delete globalThis.WebAssembly`)
 		b.click("[data-message] .reach")
 		b.click("[data-act^=drop]")
@@ -188,7 +188,7 @@ func littleIsFetched(t *testing.T) {
 	b.open("/en/")
 	b.waitFor(`$("#kill")`)
 	first := eval[int](b, fmt.Sprintf(fetched, below))
-	b.open(replication + "?scene=replication&step=16")
+	b.open(replication + "?demo=replication&step=16")
 	b.waitStep(16)
 	assert.Zero(t, eval[int](b, fmt.Sprintf(fetched, "wasm")), "a walk is read without WebAssembly")
 	b.open("/en/playground")

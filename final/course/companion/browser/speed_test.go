@@ -39,7 +39,7 @@ const painted = `new Promise(done => requestAnimationFrame(() => {
 	channel.port2.postMessage(0);
 }))`
 
-// BenchmarkADrag jumps between the two ends of each recorded scene, which is the worst case of dragging
+// BenchmarkADrag jumps between the two ends of each recorded demo, which is the worst case of dragging
 // the slider.
 func BenchmarkADrag(bench *testing.B) {
 	b := newTab(bench, pages)
@@ -53,8 +53,8 @@ func BenchmarkADrag(bench *testing.B) {
 		means = append(means, sum/float64(2*bench.N))
 	}
 	slices.Sort(means)
-	bench.ReportMetric(means[len(means)/2], "ms/median-scene")
-	bench.ReportMetric(means[len(means)-1], "ms/slowest-scene")
+	bench.ReportMetric(means[len(means)/2], "ms/median-demo")
+	bench.ReportMetric(means[len(means)-1], "ms/slowest-demo")
 }
 
 // BenchmarkAStep measures moving through a run of more than 2,000 steps, which has five nodes and 50

@@ -4,7 +4,7 @@
 // The package keeps no state. A URL's query describes a run completely, and because the simulator is deterministic,
 // the run can simply be executed again for each request. The query has these parameters:
 //
-//	scene=figure8                                 starts from one of chapter 2's scenes
+//	demo=figure8                                 starts from one of chapter 2's demos
 //	engine=raft&nodes=5&prevote=1&checkquorum=1   starts a new cluster instead
 //	do=80 crash 1,95 restart 1                    the user's actions; here, node 1 crashes after 80 moves
 //	                                              and restarts after 95 (see scenario.Act)
@@ -71,9 +71,9 @@ func Play(query url.Values) (Run, error) {
 
 var engines = map[string]sim.Engine{"paper": paperengine.Engine{}, "raft": raftengine.Engine{}}
 
-// chosenDemo returns the scene from which a run starts, and the implementation of Raft to run it on.
+// chosenDemo returns the demo from which a run starts, and the implementation of Raft to run it on.
 func chosenDemo(query url.Values) (scenario.Demo, sim.Engine, error) {
-	if name := query.Get("scene"); name != "" {
+	if name := query.Get("demo"); name != "" {
 		demo, err := scenario.DemoNamed(name)
 		return demo, paperengine.Engine{}, err // the scripts refer to the message types of package paper
 	}

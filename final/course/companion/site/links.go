@@ -27,7 +27,7 @@ func FileOf(address *url.URL) string {
 	case rest == "":
 		return path.Join(prefix, "index.html")
 	case rest == "run.json":
-		return prefix + "/runs/" + address.Query().Get("scene") + ".json" + gzipped
+		return prefix + "/runs/" + address.Query().Get("demo") + ".json" + gzipped
 	case path.Ext(rest) == ".json" && path.Dir(rest) == ".":
 		return name + gzipped
 	case path.Ext(rest) == ".go":

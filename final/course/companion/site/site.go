@@ -92,14 +92,14 @@ func addressesOf(project fs.FS) []string {
 		"index.json", "conversions.json", "lines.json",
 	}
 	for _, demo := range scenario.Demos() {
-		all = append(all, "run.json?scene="+demo.Name)
+		all = append(all, "run.json?demo="+demo.Name)
 	}
 
-	// A recorded scene is named after its chapter and its file, except in chapter 2, where the chapter is left out.
+	// A recorded demo is named after its chapter and its file, except in chapter 2, where the chapter is left out.
 	demoOf := strings.NewReplacer("ch02-raft/book/recordings/", "", "book/recordings/", "", ".json", "")
 	recordings, _ := fs.Glob(project, "*/book/recordings/*.json") // the pattern is well-formed
 	for _, file := range recordings {
-		all = append(all, "run.json?scene="+demoOf.Replace(file))
+		all = append(all, "run.json?demo="+demoOf.Replace(file))
 	}
 
 	_ = fs.WalkDir(project, ".", func(name string, _ fs.DirEntry, _ error) error {

@@ -149,7 +149,7 @@ func TestLinksLeadFromFileToFile(t *testing.T) {
 		"book/zh-TW/2.2.md":             "../../zh-TW/ch02-raft/book/zh-TW/2.2.md.html",
 		"paper/node.go#L7":              "../code.html?file=ch02-raft/paper/node.go#L7",
 		"#stop1":                        "#stop1",
-		"?scene=figure8":                "?scene=figure8",
+		"?demo=figure8":                 "?demo=figure8",
 		"https://example.com/a":         "https://example.com/a",
 	} {
 		assert.Equal(t, `<a href="`+want+`">`, site{}.relink(`<a href="`+link+`">`, page, FileOf(page)))

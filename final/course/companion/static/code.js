@@ -1,6 +1,6 @@
 // This module fills the pane that shows code below an animated picture. It makes no requests,
 // because the page already holds all the code that it may show:
-//   - The code of each stop. A stop is a section of a walk, which is a guided tour of the code.
+//   - The code of each stop. A stop is a section of a walk, which is a guided reading of the code.
 //   - The code of each rule of the Raft paper. A rule "fires" when a simulated node follows it.
 //   - The planted bug, which is a deliberate change that shows what can go wrong.
 
@@ -32,7 +32,7 @@ function chooseListing({ run, step, section, cue: reached, heading, chosen, plan
   const stopSource = section && $(ours, section);
   if (stopSource) return { source: stopSource };
 
-  const bugTemplate = planted && $(`template[data-bug="${planted.scene}"]`);
+  const bugTemplate = planted && $(`template[data-bug="${planted.demo}"]`);
   if (bugTemplate) return { source: bugTemplate.content };
 
   const firedAt = run.steps.findLastIndex(

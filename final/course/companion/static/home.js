@@ -54,7 +54,7 @@ function linkToLesson(number) {
 // set changes the state and redraws everything.
 function set(change) {
   state = { ...state, ...change };
-  render(html`<${Tour} />`, $("#tour"));
+  render(html`<${Welcome} />`, $("#welcome"));
 }
 
 // show animates a change of the state, and then pauses so that the reader can read the new
@@ -117,7 +117,7 @@ async function perform(action) {
 
 // send runs the command that the reader has typed. Only put and get are allowed.
 async function send() {
-  const line = ($("#tour input")?.value ?? suggestedLine).trim().replace(/^etcdctl +/, "");
+  const line = ($("#welcome input")?.value ?? suggestedLine).trim().replace(/^etcdctl +/, "");
   if (line.startsWith("put ")) return put(line);
   if (!line.startsWith("get ")) throw new Refusal(say("onlyPut"));
 
@@ -262,7 +262,7 @@ function Terminal({ box }) {
   `;
 }
 
-function Tour() {
+function Welcome() {
   const sentence = currentSentence();
 
   function draw(width, height) {
@@ -304,7 +304,7 @@ function offerToContinue() {
 }
 
 offerToContinue();
-$("#tour").replaceChildren();
+$("#welcome").replaceChildren();
 set({});
 cluster.watch(status => {
   latestStatus = status;

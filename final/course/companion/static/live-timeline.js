@@ -4,7 +4,7 @@
 //
 // A hop is a point in the code that the request passed, and is drawn as a mark in its layer's row.
 // A link joins two hops, with a bar for a disk write or an arrow for a message. The caption leads
-// from the chosen hop to its line of code, and to the walk (a guided tour of the code) that
+// from the chosen hop to its line of code, and to the walk (a guided reading of the code) that
 // explains it.
 
 import { html } from "./vendor/preact-htm.js";

@@ -2,7 +2,7 @@
 // playback controls. It draws them from the state in player.js.
 //
 // The picture shows one step of a run. A run is either a simulation of Raft (see raftpane.js) or a
-// recorded example, called a scene. The steps of such a recording are called frames, and one of the
+// recorded example, called a demo. The steps of such a recording are called frames, and one of the
 // modules in drawings/ draws them. A cue is a link in the page's text that selects a step.
 
 import { html } from "./vendor/preact-htm.js";
@@ -32,7 +32,7 @@ import { inWords } from "./raftrun.js";
  * @property {number} height In pixels.
  * @property {string} [mark] What to highlight, which may be empty. It comes from the current cue,
  *   which is a link in the text of a lesson or a walk that selects a frame.
- * @property {(key: string, ...values: any[]) => string} say Returns one of the scene's texts, with
+ * @property {(key: string, ...values: any[]) => string} say Returns one of the demo's texts, with
  *   each {} replaced by the next value.
  * @property {(step: number) => void} go Shows another frame.
  */
@@ -143,11 +143,11 @@ function Choices(props) {
   `;
 }
 
-// Frame draws the current frame with run.Drawing, which is the scene's component from drawings/.
+// Frame draws the current frame with run.Drawing, which is the demo's component from drawings/.
 function Frame({ run, step, cue, say, on }) {
   const { sentence, state } = run.steps[step];
   const states = run.steps.map(frame => frame.state);
-  const scene = { frames: run.steps, states, past: states.slice(0, step + 1), state, step };
+  const demo = { frames: run.steps, states, past: states.slice(0, step + 1), state, step };
   const mark = cue?.dataset.mark;
   const go = to => on.go(to, false, true);
 
@@ -159,7 +159,7 @@ function Frame({ run, step, cue, say, on }) {
       data-drawing=${run.drawing}
       ...${{ width, height }}
     >
-      <${run.Drawing} ...${scene} ...${{ width, height, mark, say, go }} />
+      <${run.Drawing} ...${demo} ...${{ width, height, mark, say, go }} />
     </svg>
   `;
   return html`<${Sized} class="stage">${draw}<//>`;

@@ -1,12 +1,12 @@
-// This module plays a picture, either next to a walk (a guided tour of the code) or on the
+// This module plays a picture, either next to a walk (a guided reading of the code) or on the
 // playground, a page where the reader experiments with Raft. It owns the state and everything that
 // changes it: the URL, the keyboard, and the cues of the walk. After each change, pane.js draws the
 // state, motion.js animates the difference, and code.js shows the matching code.
 //
 // The picture shows one step of a run. A run is either a simulation of Raft or a fixed recording. A
-// scene is a prepared run with a name; if it is a simulation, a script drives it. Some scenes have
+// demo is a prepared run with a name; if it is a simulation, a script drives it. Some demos have
 // a planted bug, which breaks a rule on purpose to show why the rule is needed. A cue is a link in
-// the walk's text that names a scene and a step. The picture goes there when the reader scrolls to
+// the walk's text that names a demo and a step. The picture goes there when the reader scrolls to
 // the cue or clicks it.
 //
 // A place is the set of URL parameters that identifies a run; package playground lists them. An act
@@ -14,7 +14,7 @@
 // place.do.
 //
 // A simulation advances in moves, such as a clock tick or the delivery of a message, and records a
-// step for each. A scene is loaded whole. A cluster that runs on its own has no end, so only a
+// step for each. A demo is loaded whole. A cluster that runs on its own has no end, so only a
 // window of its steps is loaded, which follows the reader. Steps are numbered from the start of
 // that window, whereas moves are counted from the start of the simulation.
 
@@ -34,7 +34,7 @@ const cues = $$(".cue");
 
 // The server embeds these values in the page; see the Go type "pane" in cues.go. On the playground,
 // firstCue is not set.
-const { words, scenes, first: firstCue, bugs } = JSON.parse($("#given").dataset.given);
+const { words, demos, first: firstCue, bugs } = JSON.parse($("#given").dataset.given);
 
 // mainBug is the planted bug that the walk's section "Without this rule" is about, if any.
 const mainBug = bugs.find(bug => bug.main);
@@ -64,7 +64,7 @@ let state = {
   presenting: new URLSearchParams(location.search).has("present"),
 };
 
-// While pinned is set, scrolling does not move the picture. This keeps the scene that the URL names
+// While pinned is set, scrolling does not move the picture. This keeps the demo that the URL names
 // until the reader does something, because the browser scrolls by itself when it opens a page.
 let pinned = false;
 
@@ -88,13 +88,13 @@ function say(key, ...values) {
   return text?.replace(/{}/g, () => values.shift());
 }
 
-// plantedBug returns the bug that is planted in the current scene, if there is one.
-const plantedBug = () => bugs.find(bug => bug.scene === state.place.scene);
+// plantedBug returns the bug that is planted in the current demo, if there is one.
+const plantedBug = () => bugs.find(bug => bug.demo === state.place.demo);
 
-// isShowing reports whether the picture is at the scene and step of a cue.
+// isShowing reports whether the picture is at the demo and step of a cue.
 function isShowing(cue) {
   if (!cue || state.place.do) return false;
-  return cue.dataset.scene === state.place.scene && Number(cue.dataset.step) === state.step;
+  return cue.dataset.demo === state.place.demo && Number(cue.dataset.step) === state.step;
 }
 
 const hiddenParts = new CSSStyleSheet();
@@ -127,12 +127,12 @@ function set(change) {
   const props = {
     ...state,
     cue,
-    scenes,
+    demos,
     without: mainBug,
     say,
     on,
     planted: plantedBug(),
-    hasBugVariant: bugs.some(bug => state.place.scene?.startsWith(bug.with)),
+    hasBugVariant: bugs.some(bug => state.place.demo?.startsWith(bug.with)),
     isPlayground: !firstCue,
     running: state.playing && runsOnItsOwn(state.step),
   };
@@ -142,7 +142,7 @@ function set(change) {
 
 // ---------- The URL ----------
 
-const placeParts = ["scene", "engine", "nodes", "prevote", "checkquorum", "do", "until"];
+const placeParts = ["demo", "engine", "nodes", "prevote", "checkquorum", "do", "until"];
 
 function queryOf(place) {
   const pairs = placeParts.filter(part => place[part]).map(part => [part, place[part]]);
@@ -175,10 +175,10 @@ const playsUnasked = () => !firstCue && !prefersStill();
 
 function readAddress() {
   const { step, present, ...place } = Object.fromEntries(new URLSearchParams(location.search));
-  pinned = Boolean(place.scene);
+  pinned = Boolean(place.demo);
   state.exploring = pinned;
 
-  // Without a scene in the address, read.js announces the cue to show.
+  // Without a demo in the address, read.js announces the cue to show.
   if (firstCue && !pinned) return;
   open(place, step && (Math.trunc(Number(step)) || 0), {
     fromAddress: true,
@@ -268,21 +268,21 @@ async function load(place) {
 const clampStep = (run, step) => Math.max(0, Math.min(run.steps.length - 1, step));
 const isAtEnd = () => state.step === state.run?.steps.length - 1;
 
-// isEndless reports whether more steps can be simulated. A scripted scene ends with its script,
+// isEndless reports whether more steps can be simulated. A scripted demo ends with its script,
 // unless the reader has added an act. Any other run continues until it reaches its size limit.
-const isEndless = () => (state.place.do || !state.place.scene) && !state.run.full;
+const isEndless = () => (state.place.do || !state.place.demo) && !state.run.full;
 
 // runsOnItsOwn reports whether a step comes from a freely running simulation, as opposed to a
-// scene's script or a fixed recording.
+// demo's script or a fixed recording.
 const runsOnItsOwn = step => !state.run.fixed && !state.run.steps[step].paragraph;
 
 const currentMoves = () => state.run.steps[state.step].moves;
 
 // around returns a copy of place that asks for a window of steps around the given number of moves;
-// see scenario.RecordUntil. A scene without acts needs no window, because it is loaded whole.
+// see scenario.RecordUntil. A demo without acts needs no window, because it is loaded whole.
 function around(place, moves) {
   const halfWindow = 120;
-  const isScripted = place.scene && !place.do;
+  const isScripted = place.demo && !place.do;
   return { ...place, until: isScripted ? "" : moves + halfWindow };
 }
 
@@ -382,8 +382,8 @@ async function go(to, playing = false, dragged = false) {
 }
 
 // leap goes to the next (1) or previous (-1) label on the run's timeline. A label marks an act, or
-// the start of a section of the scene's script. If there is nowhere left to go in that direction,
-// leap opens the next or previous scene.
+// the start of a section of the demo's script. If there is nowhere left to go in that direction,
+// leap opens the next or previous demo.
 function leap(direction) {
   if (!state.run) return;
 
@@ -397,9 +397,9 @@ function leap(direction) {
     return;
   }
 
-  const current = scenes.findIndex(scene => scene.name === state.place.scene);
-  const adjacent = current >= 0 && scenes[current + direction];
-  if (adjacent) open({ scene: adjacent.name }, 0);
+  const current = demos.findIndex(demo => demo.name === state.place.demo);
+  const adjacent = current >= 0 && demos[current + direction];
+  if (adjacent) open({ demo: adjacent.name }, 0);
 }
 
 // ---------- What the reader does ----------
@@ -480,18 +480,18 @@ const on = {
     else go(isAtEnd() ? 0 : state.step + 1, true);
   },
 
-  // without switches between the scene with the walk's rule and the scene without it.
+  // without switches between the demo with the walk's rule and the demo without it.
   without() {
     state.exploring = true;
     const planted = plantedBug();
     if (planted) {
-      open({ scene: planted.with }, planted.step);
+      open({ demo: planted.with }, planted.step);
       return;
     }
     if (!mainBug) return;
 
     // Also jump to the section that names the rule, without letting its cues move the picture.
-    open({ scene: mainBug.scene }, mainBug.step);
+    open({ demo: mainBug.demo }, mainBug.step);
     pinned = true;
     if (!$("#without.here")) $(".stops [href='#without']").click();
   },
@@ -527,7 +527,7 @@ const on = {
   },
 
   reset() {
-    if (firstCue) open({ scene: firstCue.scene }, firstCue.step);
+    if (firstCue) open({ demo: firstCue.demo }, firstCue.step);
     else on.begin(state.run ? { ...state.place, do: "", until: "" } : {});
   },
 };
@@ -573,46 +573,46 @@ function waypoints(run, from, to) {
 }
 
 // previousStep finds the cue that precedes the given cue in the text, and returns its step. It
-// returns undefined if the preceding cue names another scene, or a later step than the given cue.
+// returns undefined if the preceding cue names another demo, or a later step than the given cue.
 function previousStep(cue) {
   const previous = cues[cues.indexOf(cue) - 1]?.dataset;
   const step = Number(previous?.step);
-  return previous?.scene === cue.dataset.scene && step <= cue.dataset.step ? step : undefined;
+  return previous?.demo === cue.dataset.demo && step <= cue.dataset.step ? step : undefined;
 }
 
 // startOf returns the step at which the animation toward a cue begins. If the picture shows another
-// step of the cue's scene, it begins there. The second choice is the previous cue's step. Failing
+// step of the cue's demo, it begins there. The second choice is the previous cue's step. Failing
 // that, it begins one step before the cue's step, or at step 0 if that is only a few steps away.
 function startOf(cue) {
   const step = Number(cue.dataset.step);
   if (prefersStill()) return step;
-  if (state.place.scene === cue.dataset.scene && !state.place.do && !isShowing(cue)) {
+  if (state.place.demo === cue.dataset.demo && !state.place.do && !isShowing(cue)) {
     return state.step;
   }
   if (previousStep(cue) < step) return previousStep(cue);
   return step <= unhurriedWaypoints ? 0 : step - 1;
 }
 
-// showStill jumps to a step of a scene without animation. It is used while the reader is in a
+// showStill jumps to a step of a demo without animation. It is used while the reader is in a
 // passage of the text that has no cue of its own.
-function showStill(scene, step) {
-  open({ scene }, Number(step), { keepsCode: true });
+function showStill(demo, step) {
+  open({ demo }, Number(step), { keepsCode: true });
 }
 
-// showStart shows the scene of a cue that is still ahead of the reader, at the step of the previous
-// cue. If there is no such step, it shows step 0. In that case it replaces a scene that has a
+// showStart shows the demo of a cue that is still ahead of the reader, at the step of the previous
+// cue. If there is no such step, it shows step 0. In that case it replaces a demo that has a
 // planted bug with the version without the bug, so as not to give away what is coming.
 function showStart(cue) {
-  const { scene } = cue.dataset;
+  const { demo } = cue.dataset;
   const step = previousStep(cue);
-  if (step !== undefined) showStill(scene, step);
-  else showStill(bugs.find(bug => bug.scene === scene)?.with ?? scene, 0);
+  if (step !== undefined) showStill(demo, step);
+  else showStill(bugs.find(bug => bug.demo === demo)?.with ?? demo, 0);
 }
 
-// follow opens the scene of a cue, and animates the picture until it reaches the cue's step.
+// follow opens the demo of a cue, and animates the picture until it reaches the cue's step.
 async function follow(cue) {
   state = { ...state, chosen: cue, exploring: false };
-  const isOpen = await open({ scene: cue.dataset.scene }, startOf(cue));
+  const isOpen = await open({ demo: cue.dataset.demo }, startOf(cue));
   if (!isOpen || isShowing(cue)) return;
 
   const isLatest = beginMove();
@@ -638,7 +638,7 @@ main.addEventListener("cue", ({ detail: { reached, ahead } }) => {
   state = { ...state, chosen: reached, exploring: pinned };
   if (pinned) set({});
   else if (ahead) showStart(ahead);
-  else if (!reached.closest(".here")) showStill(reached.dataset.scene, reached.dataset.step);
+  else if (!reached.closest(".here")) showStill(reached.dataset.demo, reached.dataset.step);
   else if (isShowing(reached)) open(state.place, state.step);
   else follow(reached);
 });

@@ -1,9 +1,9 @@
 // This module draws the parts of the pane (see pane.js) that are specific to a run of Raft: the
-// choice of scene, the legend, and the time strip, which is a chart of the whole run. Each takes
+// choice of demo, the legend, and the time strip, which is a chart of the whole run. Each takes
 // the props of the component Pane. The picture is in raftstage.js.
 //
-// A scene is a run that follows a prepared script. An act is a command that the reader adds to a
-// run, such as crashing a node. A cue is a link in the page's text that selects a step of a scene.
+// A demo is a run that follows a prepared script. An act is a command that the reader adds to a
+// run, such as crashing a node. A cue is a link in the page's text that selects a step of a demo.
 
 import { html } from "./vendor/preact-htm.js";
 import { Cross, Icon, Sized, classes, pointerIn, range, unique } from "./draw.js";
@@ -38,14 +38,14 @@ export function story({ run, step, place, planted, running, say }) {
 
 const option = (value, text) => html`<option value=${value}>${text}</option>`;
 
-// sceneOptions lists the scenes, grouped by topic. The current scene is always among the options.
-function sceneOptions(current, scenes, isPlayground, say) {
-  const isUnlisted = current && !scenes.some(scene => scene.name === current);
-  const topics = unique(scenes.map(scene => scene.topic));
+// demoOptions lists the demos, grouped by topic. The current demo is always among the options.
+function demoOptions(current, demos, isPlayground, say) {
+  const isUnlisted = current && !demos.some(demo => demo.name === current);
+  const topics = unique(demos.map(demo => demo.topic));
 
   function drawGroup(topic) {
-    const members = scenes.filter(scene => scene.topic === topic);
-    const options = members.map(scene => option(scene.name, scene.title));
+    const members = demos.filter(demo => demo.topic === topic);
+    const options = members.map(demo => option(demo.name, demo.title));
     return html`<optgroup label=${topic}>${options}</optgroup>`;
   }
 
@@ -56,11 +56,11 @@ function sceneOptions(current, scenes, isPlayground, say) {
   ];
 }
 
-// Choices lets the reader undo an act, choose a scene, or configure a new cluster.
-export function Choices({ run, place, scenes, planted, isPlayground, say, on }) {
-  // Any choice discards the reader's acts, and choosing a scene also discards the settings.
+// Choices lets the reader undo an act, choose a demo, or configure a new cluster.
+export function Choices({ run, place, demos, planted, isPlayground, say, on }) {
+  // Any choice discards the reader's acts, and choosing a demo also discards the settings.
   function choose(part, value) {
-    const kept = part === "scene" ? {} : place;
+    const kept = part === "demo" ? {} : place;
     on.begin({ ...kept, do: "", until: "", [part]: value });
   }
 
@@ -87,21 +87,21 @@ export function Choices({ run, place, scenes, planted, isPlayground, say, on }) 
   }
 
   const undoText = place.do && say("undo", inWords(actsOf(place).at(-1).command, say));
-  const scene = planted ? planted.with : (place.scene ?? "");
+  const demo = planted ? planted.with : (place.demo ?? "");
   const engines = ["paper", "raft"].map(engine => option(engine, say(engine)));
   const counts = range(1, 9).map(count => option(String(count), say("count", count)));
 
-  const sceneMenu = select("scene", scene, sceneOptions(scene, scenes, isPlayground, say));
+  const demoMenu = select("demo", demo, demoOptions(demo, demos, isPlayground, say));
   if (!isPlayground) {
-    return [place.do && html`<button id="undo" onclick=${on.undo}>${undoText}</button>`, sceneMenu];
+    return [place.do && html`<button id="undo" onclick=${on.undo}>${undoText}</button>`, demoMenu];
   }
 
   return html`
-    ${sceneMenu}
+    ${demoMenu}
     <details class="menu">
       <summary class="button">${say("settings")}</summary>
       <div>
-        ${!place.scene && [
+        ${!place.demo && [
           select("nodes", place.nodes || "5", counts),
           select("engine", place.engine || "paper", engines),
           checkbox("prevote"),

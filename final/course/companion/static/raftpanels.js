@@ -113,7 +113,7 @@ export function PreVote(props) {
   useLayoutEffect(() => {
     // The scripted run named "prevote" shows the problem that PreVote solves, so it has PreVote
     // off.
-    request(top + "run.json", { scene: "prevote" })
+    request(top + "run.json", { demo: "prevote" })
       .then(response => response.json())
       .then(recording => setWithout(prepare(recording, say)), console.warn);
   }, []);

@@ -2,7 +2,7 @@
 // votes, the logs, and the state that each node has reached by applying its log.
 //
 // The picture accompanies a lesson or a walk (a guided reading of the code), or stands alone on the
-// playground page. A cue is a sentence in the text that moves the picture to one step of a scene,
+// playground page. A cue is a sentence in the text that moves the picture to one step of a demo,
 // which is a scripted run. The cue's mark says what to highlight: a node, such as "S1", or a log
 // entry, such as "2/t1" (index 2, term 1). A panel is a diagram that a cue can show in place of the
 // logs, and a tally is a count that it can show in place of the votes.
@@ -59,16 +59,16 @@ const views = {
 };
 
 // viewOf returns the view that the current cue selects, or {} if there is none. The view stays
-// selected while the reader steps through the cue's scene. The exception is a view that takes the
+// selected while the reader steps through the cue's demo. The exception is a view that takes the
 // whole picture (isAlone), which is shown only at the cue's step and the step before.
 //
 // Three props can hold a cue: "heading" is the one toward which the picture is moving, "cue" is the
 // one whose step is being shown, and "chosen" is the one that was read last.
 export function viewOf({ run, step, place, heading, cue, chosen }) {
-  const { scene, step: cueStep, mark = "" } = (heading ?? cue ?? chosen)?.dataset ?? {};
+  const { demo, step: cueStep, mark = "" } = (heading ?? cue ?? chosen)?.dataset ?? {};
   const name = mark.split(" ").at(-1);
   const view = views[name];
-  if (!view || scene !== place.scene || place.do) return {};
+  if (!view || demo !== place.demo || place.do) return {};
   if (view.isAlone && !heading && !cue && step !== cueStep - 1) return {};
 
   // A tally is about the marked entry, and later paragraphs of the script are about other entries.
@@ -161,7 +161,7 @@ function layout(width, height, props) {
   if (Panel && !props.run.hasClient) return layoutPanel(width, height);
   if (!props.run.hasClient && !props.isPlayground) return layoutElection(width, height);
 
-  // The code of a planted bug leaves too little height for the tall layout. The scene without the
+  // The code of a planted bug leaves too little height for the tall layout. The demo without the
   // bug does not use it either, so that the two are easy to compare.
   const isCompared = props.planted || props.hasBugVariant;
   const isTall = !isCompared && width < 800 && height >= 200 + minLogsHeight(nodeCount);
@@ -179,7 +179,7 @@ function layout(width, height, props) {
 const minLogsHeight = nodeCount => logsHeadingHeight + 36 * nodeCount;
 
 // layoutElection puts the ring on the left, and the votes above the logs on the right. It is for
-// scenes without a client, whose logs stay short, so the ring gets more than half of the width.
+// demos without a client, whose logs stay short, so the ring gets more than half of the width.
 function layoutElection(width, height) {
   const x = width * 0.56;
   const top = height * 0.36;

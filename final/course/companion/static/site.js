@@ -36,11 +36,11 @@ export async function respond(address, parameters) {
   }
   if (address !== top + "run.json") return fetchFile(address, "file");
 
-  // A scene is a prepared example, and the parameter "do" holds the reader's changes to it. A scene
+  // A demo is a prepared example, and the parameter "do" holds the reader's changes to it. A demo
   // without changes may have been recorded in advance.
-  const scene = parameters.get("scene") ?? "";
-  if (/^[\w/-]+$/.test(scene) && !parameters.has("do")) {
-    const response = await fetchFile(`${top}runs/${scene}.json`, "recording");
+  const demo = parameters.get("demo") ?? "";
+  if (/^[\w/-]+$/.test(demo) && !parameters.has("do")) {
+    const response = await fetchFile(`${top}runs/${demo}.json`, "recording");
     if (response.ok) return response;
   }
   return simulate(parameters);

@@ -65,7 +65,7 @@ function layout(states, mark, width, height) {
   const right = wide ? width - 166 : width;
   const top = roomy ? 68 : 36;
 
-  // Collect the revisions of all frames, so that each keeps its column throughout the scene.
+  // Collect the revisions of all frames, so that each keeps its column throughout the demo.
   const revsOf = state => Object.keys({ ...state.buffer, ...state.file.records });
   const revs = unique(states.flatMap(revsOf)).sort();
   const columnWidth = (right - left) / revs.length;

@@ -19,7 +19,7 @@ import { Store, idOf, survey } from "./board-store.js";
 
 /**
  * @typedef {object} BoardState
- * @property {string} name The part of the scene that this board belongs to.
+ * @property {string} name The part of the demo that this board belongs to.
  * @property {object[]} [stores] A range read has none.
  */
 
@@ -29,7 +29,7 @@ export function Drawing(props) {
 }
 
 function Board({ state, states, step, width, height, mark, say }) {
-  // A scene has several parts, each with a board of its own. Nothing moves from one to the next.
+  // A demo has several parts, each with a board of its own. Nothing moves from one to the next.
   const ofThisPart = list => list.filter(board => board.name === state.name);
   const earlier = ofThisPart(states.slice(0, step));
   const view = {

@@ -18,7 +18,7 @@ import { thing } from "../motion.js";
  * The state of a frame. See logFrame in ch05-wal-snap/demo/log_picture.go.
  *
  * @typedef {object} LogFrame
- * @property {LogRecord[]} [records] The records as they were saved. A scene that sweeps the damage
+ * @property {LogRecord[]} [records] The records as they were saved. A demo that sweeps the damage
  *   across the file has them only in its first frame.
  * @property {number} read The decoder accepts the bytes before this offset. During a Save, these
  *   are the bytes that have been synced.

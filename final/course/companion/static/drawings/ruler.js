@@ -102,7 +102,7 @@ function layout(state, states, width, height, isMarked) {
 
   return {
     wide,
-    hasNode: states.some(({ node }) => node), // Some scenes show only a Storage.
+    hasNode: states.some(({ node }) => node), // Some demos show only a Storage.
     showsLog,
     showsHardStates,
     hardStateX: showsLog ? width - hardStateWidth - margin : left + margin,

@@ -16,7 +16,7 @@ import { thing } from "../motion.js";
  * The state of a frame. See Frame in ch03-etcdraft/demo/sequence/sequence.go.
  *
  * @typedef {object} CallFrame
- * @property {Party[]} [parties] Set only in the first frame of a diagram. A scene may have several.
+ * @property {Party[]} [parties] Set only in the first frame of a diagram. A demo may have several.
  * @property {[number, number]} ends The lanes of the caller and the callee, or -1 for none.
  * @property {string} [ask] The label of the request.
  * @property {string} [via] What carries it, such as a channel.

@@ -119,13 +119,13 @@ function layout({ state, states, width, height, isMarked, say }) {
   const top = wide ? 36 : 40;
   const captionHeight = wide || response ? 36 : 14;
 
-  // A request that fails also gets the rows of the scene's first request, to show what it has
+  // A request that fails also gets the rows of the demo's first request, to show what it has
   // missed. A request with a term always gets the disk's row.
   const fails = hops.some(hop => hop.broken || hop.step === "refused");
   const usedRows = [...hops, ...(fails ? states[0].hops : [])].map(hop => hop.row);
   if (term) usedRows.push("disk");
 
-  // The shared data is drawn in a scene that follows a single write inside a member.
+  // The shared data is drawn in a demo that follows a single write inside a member.
   const isAlone = states.every(other => other.request === state.request);
   const showsData = isAlone && Boolean(term) && !usedRows.includes("client");
   if (showsData) usedRows.push("list", "database");
