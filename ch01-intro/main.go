@@ -2,7 +2,7 @@
 // model, and how the code is organized.
 //
 //	go run ./ch01-intro         # take the tour
-//	go run ./ch01-intro list    # list the scenes
+//	go run ./ch01-intro list    # list the demos
 package main
 
 import (

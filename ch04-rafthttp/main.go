@@ -1,8 +1,8 @@
 // This program runs the demos of chapter 4, which covers how members send raft messages over HTTP. Each
-// demo is called a scene, and the tour plays several of them with a narration.
+// demo is called a demo, and the tour plays several of them with a narration.
 //
 //	go run ./ch04-rafthttp         play the tour
-//	go run ./ch04-rafthttp list    list the scenes
+//	go run ./ch04-rafthttp list    list the demos
 package main
 
 import (

@@ -1,7 +1,7 @@
 // This program runs the demos for chapter 5, which covers the write-ahead log and snapshot files.
 //
 //	go run ./ch05-wal-snap         # plays a guided tour
-//	go run ./ch05-wal-snap list    # lists the individual demos, called scenes
+//	go run ./ch05-wal-snap list    # lists the individual demos, called demos
 package main
 
 import (

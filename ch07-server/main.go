@@ -1,7 +1,7 @@
 // This program demonstrates chapter 7, which covers one member, from Raft down to the stores.
 //
 //	go run ./ch07-server         plays the tour
-//	go run ./ch07-server list    lists the individual scenes
+//	go run ./ch07-server list    lists the individual demos
 package main
 
 import (

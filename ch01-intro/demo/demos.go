@@ -1,4 +1,4 @@
-// Package demo contains the scenes of chapter 1, which are small runnable demonstrations, and the
+// Package demo contains the demos of chapter 1, which are small runnable demonstrations, and the
 // tour that narrates a few of them.
 package demo
 
@@ -16,6 +16,6 @@ var All = []play.Demo{
 	{Name: "layers", Section: "1.3.2", About: aboutLayers, Play: layers},
 }
 
-// must and check are shorthands for scene.Must and scene.Check, which abort a scene that cannot
-// continue. The short names keep the code of the scenes uncluttered.
+// must and check are shorthands for demo.Must and demo.Check, which abort a demo that cannot
+// continue. The short names keep the code of the demos uncluttered.
 var must, check = play.Must, play.Check

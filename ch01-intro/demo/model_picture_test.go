@@ -11,7 +11,7 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// boardsOf plays a scene and returns the board of each frame, keyed by the frame's name.
+// boardsOf plays a demo and returns the board of each frame, keyed by the frame's name.
 func boardsOf(t *testing.T, play func(lang.Story) error) map[string]board.Board {
 	var picture lang.Picture
 	require.NoError(t, play(lang.Story{Out: io.Discard, Picture: &picture}))
@@ -38,7 +38,7 @@ func TestThePictureShowsALeaseRunningOut(t *testing.T) {
 	require.Contains(t, boards["discovery 3"].Stores[0].Changes, board.Change{Key: "web/b", Revision: 4, Deleted: true})
 }
 
-// The scene writes /job once and then /other 1000 times, to both v2 (stores[0]) and v3 (stores[1]). Since v2
+// The demo writes /job once and then /other 1000 times, to both v2 (stores[0]) and v3 (stores[1]). Since v2
 // keeps only 1000 events, its history now begins with /other at index 2, whereas v3 still has /job.
 func TestThePictureShowsThatOnlyV2ForgetsAChange(t *testing.T) {
 	stores := boardsOf(t, compareV2WithV3)["window 2"].Stores

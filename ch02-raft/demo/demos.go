@@ -1,4 +1,4 @@
-// Package demo contains the scenes of chapter 2, which are small runnable demonstrations, and the
+// Package demo contains the demos of chapter 2, which are small runnable demonstrations, and the
 // tour that narrates a few of them.
 package demo
 
@@ -40,8 +40,8 @@ var All = []play.Demo{
 	},
 		map[string]sim.Engine{"paper": paperengine.Engine{}}),
 	{Name: "record", Tool: printRecording, About: lang.Text{
-		EN: "print the steps of a scene as a file for the companion",
-		ZH: "把場景的每一步輸出成檔案，供網頁顯示",
+		EN: "print the steps of a demo as a file for the companion",
+		ZH: "把示範的每一步輸出成檔案，供網頁顯示",
 	}},
 	{Name: "trace", Tool: showTraces, About: lang.Text{
 		EN: "print the trace files of a simulation or a cluster",
@@ -49,8 +49,8 @@ var All = []play.Demo{
 	}},
 }
 
-// playScript returns a scene that plays the named script (see package scenario) on a simulated
-// cluster. The scene fails if the cluster's behavior differs from the output recorded in the script.
+// playScript returns a demo that plays the named script (see package scenario) on a simulated
+// cluster. The demo fails if the cluster's behavior differs from the output recorded in the script.
 func playScript(name, section string, about lang.Text) play.Demo {
 	return play.Demo{Name: name, Section: section, About: about, Play: func(story lang.Story) error {
 		script := scenario.In(play.Get(scenario.Text(name)), story.In)

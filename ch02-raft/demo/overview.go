@@ -9,8 +9,8 @@ import (
 var Overview = play.Overview{
 	Chapter: "ch02-raft",
 	Opening: lang.Text{
-		EN: "To survive a failure, etcd keeps its data on several nodes. Raft makes them agree on one log of writes. The scenes below are scripts that control the nodes S1, S2 and so on. Each line says what a node did, and an arrow is a message. Add -v to a command to see its script too.",
-		ZH: "為了容忍故障，etcd把資料存放在多個節點上，再用Raft讓它們對同一份寫入日誌達成一致。下面的場景是操控S1、S2等節點的腳本。每一行是某個節點做的一件事，箭頭表示訊息。在命令後面加上-v，還能看到腳本本身。",
+		EN: "To survive a failure, etcd keeps its data on several nodes. Raft makes them agree on one log of writes. The demos below are scripts that control the nodes S1, S2 and so on. Each line says what a node did, and an arrow is a message. Add -v to a command to see its script too.",
+		ZH: "為了容忍故障，etcd把資料存放在多個節點上，再用Raft讓它們對同一份寫入日誌達成一致。下面的示範是操控S1、S2等節點的腳本。每一行是某個節點做的一件事，箭頭表示訊息。在命令後面加上-v，還能看到腳本本身。",
 	},
 	Parts: []play.Part{
 		{

@@ -71,7 +71,7 @@ func read(name string) ([]trace.Event, error) {
 	return events, nil
 }
 
-// printRecording prints the steps of a scene as JSON, which the web pages in final/course/companion can
+// printRecording prints the steps of a demo as JSON, which the web pages in final/course/companion can
 // animate. This is useful for watching the effect of a deliberately planted bug:
 //
 //	go run ./labs without ch02-vote-not-persisted ./ch02-raft record figure8 > steps.json

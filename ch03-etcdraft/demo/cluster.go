@@ -11,8 +11,8 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// A cluster is a set of raftexample servers connected by an in-memory network, for the scenes of book §3.3.
-// The servers' clocks never tick during a scene, so elections and timeouts happen only if the scene causes them.
+// A cluster is a set of raftexample servers connected by an in-memory network, for the demos of book §3.3.
+// The servers' clocks never tick during a demo, so elections and timeouts happen only if the demo causes them.
 type cluster struct {
 	members     map[uint64]*raftexample.Server
 	queues      map[uint64]chan pb.Message // each member's incoming messages
@@ -64,14 +64,14 @@ func (c *cluster) elect() *raftexample.Server {
 }
 
 // catchUp waits until member id has applied as many entries as the other member. A correct read does not
-// need this wait, but waiting keeps a scene's output repeatable when a bug has been planted in the read path.
+// need this wait, but waiting keeps a demo's output repeatable when a bug has been planted in the read path.
 func (c *cluster) catchUp(id, other uint64) {
 	for statusOf(c.members[id]).Applied < statusOf(c.members[other]).Applied {
 		time.Sleep(time.Millisecond)
 	}
 }
 
-// statusOf returns a member's status. A member cannot respond while it is handling a Ready, so scenes also
+// statusOf returns a member's status. A member cannot respond while it is handling a Ready, so demos also
 // call statusOf to wait until the current Ready has been handled.
 func statusOf(member *raftexample.Server) raftexample.Status {
 	return play.Get(member.Status(background))

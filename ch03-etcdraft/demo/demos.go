@@ -1,10 +1,10 @@
-// Package demo contains the scenes of chapter 3, and the tour that plays some of them (overview.go). A scene
+// Package demo contains the demos of chapter 3, and the tour that plays some of them (overview.go). A demo
 // is a short program that calls the real code and prints what happens.
 //
-// The scenes for sections 3.1 and 3.2 drive a single node by hand (nodes.go), and those for section 3.3
+// The demos for sections 3.1 and 3.2 drive a single node by hand (nodes.go), and those for section 3.3
 // run raftexample on an in-memory network (cluster.go). Demos with several nodes are scripts, which
 // package script plays. The files named *_picture.go produce the frames that the companion, the project's
-// browser interface, draws for each scene. You can skip them.
+// browser interface, draws for each demo. You can skip them.
 package demo
 
 import (
@@ -20,7 +20,7 @@ import (
 	"insideetcd/ch03-etcdraft/sim/raftengine"
 )
 
-// All lists the chapter's scenes. The pages in the book directory explain their output.
+// All lists the chapter's demos. The pages in the book directory explain their output.
 var All = []play.Demo{
 	{
 		Name: "config", Section: "3.1.1", Play: playConfig,
@@ -110,7 +110,7 @@ var All = []play.Demo{
 		map[string]sim.Engine{"paper": paperengine.Engine{}, "raft": raftengine.Engine{Tune: raftengine.DrawLimits}}),
 }
 
-// must aborts the scene if it is passed a non-nil error. Demos use it so that error handling does not obscure
+// must aborts the demo if it is passed a non-nil error. Demos use it so that error handling does not obscure
 // the calls that they demonstrate.
 var must = play.Must
 
@@ -124,7 +124,7 @@ func expect(holds bool, what string) error {
 	return nil
 }
 
-// playScript returns a scene that plays the named script of package script.
+// playScript returns a demo that plays the named script of package script.
 func playScript(name, section string, about lang.Text) play.Demo {
 	return play.Demo{Name: name, Section: section, About: about, Play: func(story lang.Story) error {
 		return script.Play(story, name)

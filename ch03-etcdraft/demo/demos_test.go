@@ -9,12 +9,12 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// A scene checks its own claims, and Play returns an error if one is false. Each scene must pass those
+// A demo checks its own claims, and Play returns an error if one is false. Each demo must pass those
 // checks, and must print the same text when it is played again.
 func TestEachDemoHoldsAndPrintsTheSameTwice(t *testing.T) {
 	for _, demo := range All {
 		if demo.Tool != nil {
-			continue // Such a scene is a command with its own flags, and has no Play.
+			continue // Such a demo is a command with its own flags, and has no Play.
 		}
 		t.Run(demo.Name, func(t *testing.T) {
 			var first, second strings.Builder

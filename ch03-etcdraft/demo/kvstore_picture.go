@@ -11,7 +11,7 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// A snapshotLog is a Log that remembers what it held just before a snapshot was saved. This lets the scene draw
+// A snapshotLog is a Log that remembers what it held just before a snapshot was saved. This lets the demo draw
 // the log as it was before the snapshot, even though the member has already taken the snapshot by then.
 type snapshotLog struct {
 	raftexample.Log

@@ -10,7 +10,7 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// The scenes of sections 3.1 and 3.2 run only one node, usually node 1, and write the messages of the others by hand.
+// The demos of sections 3.1 and 3.2 run only one node, usually node 1, and write the messages of the others by hand.
 
 var three = pb.ConfState{Voters: []uint64{1, 2, 3}}
 

@@ -12,7 +12,7 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// These are the participants in the sequence diagrams of the raftexample scenes.
+// These are the participants in the sequence diagrams of the raftexample demos.
 var (
 	clients  = sequence.Party{Name: lang.Text{EN: "Clients", ZH: "客戶端"}}
 	raftNode = sequence.Named("raftNode", lang.Text{EN: "one goroutine", ZH: "一個goroutine"})

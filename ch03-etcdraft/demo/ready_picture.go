@@ -33,7 +33,7 @@ func (n node) handling(rd raft.Ready, parts []script.Part, done int) script.Rule
 	return r
 }
 
-// drawCommit draws the leader's handling of rd. The drawing goes further than the scene's printed output, and
+// drawCommit draws the leader's handling of rd. The drawing goes further than the demo's printed output, and
 // ends with the Ready in which the proposed entry is committed.
 func drawCommit(s lang.Story, n node, planner *raft.Planner, rd raft.Ready, plan raft.Plan) {
 	parts := script.PlannedParts(rd, plan)

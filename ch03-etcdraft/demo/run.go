@@ -24,7 +24,7 @@ var (
 	}
 )
 
-// shortTimeout is how long the scene waits to show that a call is blocked.
+// shortTimeout is how long the demo waits to show that a call is blocked.
 const shortTimeout = 20 * time.Millisecond
 
 func playRun(s lang.Story) error {

@@ -47,7 +47,7 @@ func (g *goroutines) draw(name, channel string, sentence lang.Text) {
 		g.Term, g.Commit = status.Term, status.Commit
 		g.Match = status.Progress[status.ID].Match
 
-		// The channel that the select has just chosen is still shown as on. In these scenes, every
+		// The channel that the select has just chosen is still shown as on. In these demos, every
 		// call that the loop takes gives it a Ready to offer.
 		out := channel == "advancec" || g.Ready != nil && channel != "readyc"
 		g.On = map[string]bool{
@@ -88,7 +88,7 @@ func (g *goroutines) notTaken(name, word string, err error, sentence lang.Text) 
 	clear(g.Calls)
 }
 
-// taken draws the application receiving rd. It stays in the picture until the scene clears g.Ready.
+// taken draws the application receiving rd. It stays in the picture until the demo clears g.Ready.
 func (g *goroutines) taken(name string, rd raft.Ready, sentence lang.Text) {
 	g.Ready = contents(rd)
 	g.draw(name, "readyc", sentence)

@@ -11,7 +11,7 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// The picture must show each Ready that the node delivers, in order. In the scene, a leader commits the proposal
+// The picture must show each Ready that the node delivers, in order. In the demo, a leader commits the proposal
 // "a", confirms the read r1 with heartbeats, and transfers leadership to S2.
 func TestTheDrawnReadiesMatchTheNodes(t *testing.T) {
 	var picture lang.Picture

@@ -54,7 +54,7 @@ func playStart(s lang.Story) error {
 	return expect(replayed == want && resumed == want, "each entry counts once")
 }
 
-// counter holds the state of the scene's state machine at the time the node starts.
+// counter holds the state of the demo's state machine at the time the node starts.
 type counter struct {
 	value   int
 	applied uint64

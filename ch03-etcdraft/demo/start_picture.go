@@ -7,7 +7,7 @@ import (
 )
 
 // finishDrawn is like finish, but also draws a frame before and after handling rd. The before argument is the
-// state of the scene's counter before rd is applied, and value is the counter's value afterward.
+// state of the demo's counter before rd is applied, and value is the counter's value afterward.
 func (n node) finishDrawn(s lang.Story, name string, rd raft.Ready, before counter, value int, sentence lang.Text) {
 	r := n.handling(rd, script.Parts(rd), 0)
 	first := rd.CommittedEntries[0].Index

@@ -11,7 +11,7 @@ import (
 	"insideetcd/ch04-rafthttp/rafthttp"
 )
 
-// A frame is the state of the drawing "channels", which all scenes of this chapter use. It describes what has
+// A frame is the state of the drawing "channels", which all demos of this chapter use. It describes what has
 // happened between two members since the previous frame.
 type frame struct {
 	// View names the module in drawings/channels that draws the frame, and Details holds the values that only
@@ -25,7 +25,7 @@ type frame struct {
 	Messages []batch  `json:"messages,omitempty"`
 	Request  string   `json:"request,omitempty"`
 	Response string   `json:"response,omitempty"`
-	Seconds  float64  `json:"seconds"`          // the time on the scene's clock
+	Seconds  float64  `json:"seconds"`          // the time on the demo's clock
 	Cut      bool     `json:"cut,omitempty"`    // whether the network is cut
 	Broken   bool     `json:"broken,omitempty"` // whether a planted bug has done its damage
 }
@@ -46,7 +46,7 @@ type endpoint struct {
 // A batch describes Count consecutive messages that have the same type, size, channel and fate. ID, Text and Entry
 // refer to the first of them.
 type batch struct {
-	ID      int    `json:"id"` // the position among all messages of the scene
+	ID      int    `json:"id"` // the position among all messages of the demo
 	Count   int    `json:"count"`
 	Type    string `json:"type"`
 	Text    string `json:"text"`
@@ -59,11 +59,11 @@ type batch struct {
 
 // A recorder is the part of a world that collects the next frame. The world's mutex guards flights and noted.
 type recorder struct {
-	frame    frame // holds the fields that the scene sets, which carry over from frame to frame
+	frame    frame // holds the fields that the demo sets, which carry over from frame to frame
 	captions captions
 	flights  []*flight
 	noted    []string  // the events since the previous frame
-	began    time.Time // when the scene's clock started
+	began    time.Time // when the demo's clock started
 
 	// ended is set after a broken frame, because the captions of later frames would not be true.
 	ended bool
@@ -79,7 +79,7 @@ type flight struct {
 	finished bool                      // whether a frame has shown its final fate
 }
 
-// startPicture selects the first view and the captions of a scene's picture, and starts its clock.
+// startPicture selects the first view and the captions of a demo's picture, and starts its clock.
 func (w *world) startPicture(view string, c captions) {
 	w.Drawing("channels", labels)
 	w.frame.View = view

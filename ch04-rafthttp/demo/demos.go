@@ -1,13 +1,13 @@
-// Package demo contains the scenes of chapter 4, and the tour that plays some of them (overview.go). A scene is a
+// Package demo contains the demos of chapter 4, and the tour that plays some of them (overview.go). A demo is a
 // short program that calls the real code and prints what happens.
 //
-// Most scenes run the real Transport on an in-memory network, in virtual time (world.go). Behind each Transport
+// Most demos run the real Transport on an in-memory network, in virtual time (world.go). Behind each Transport
 // is usually a stub that only records the calls that it receives (stub_member.go), and sometimes a raft node
-// (raft_member.go). In the order of the book, these scenes are in timeouts.go, peers.go, channels.go,
+// (raft_member.go). In the order of the book, these demos are in timeouts.go, peers.go, channels.go,
 // streams.go, snapshots.go and handlers.go. The files named *_picture.go produce the frames that the companion,
-// the project's browser interface, draws for each scene. You can skip them.
+// the project's browser interface, draws for each demo. You can skip them.
 //
-// The scenes in httpserver.go and roundtripper.go are different. They use only net/http, over loopback.
+// The demos in httpserver.go and roundtripper.go are different. They use only net/http, over loopback.
 package demo
 
 import (
@@ -15,7 +15,7 @@ import (
 	"insideetcd/ch01-intro/support/play"
 )
 
-// All lists the chapter's scenes. The pages in the book directory explain their output.
+// All lists the chapter's demos. The pages in the book directory explain their output.
 var All = []play.Demo{
 	httpServerDemo,
 	roundTripperDemo,
@@ -47,6 +47,6 @@ var All = []play.Demo{
 		About: lang.Text{EN: "receiving a database", ZH: "接收資料庫"}},
 }
 
-// must and check abort a scene that cannot continue. Demos use them so that error handling does not obscure the
+// must and check abort a demo that cannot continue. Demos use them so that error handling does not obscure the
 // calls that they demonstrate.
 var must, check = play.Must, play.Check

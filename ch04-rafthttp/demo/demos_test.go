@@ -10,7 +10,7 @@ import (
 	"insideetcd/ch01-intro/support/play"
 )
 
-// Each step of these scenes checks the claim that it prints. All checks must pass, and no goroutine may
+// Each step of these demos checks the claim that it prints. All checks must pass, and no goroutine may
 // leak.
 func TestEachStepProvesItsSentence(t *testing.T) {
 	for _, s := range []play.Demo{httpServerDemo, roundTripperDemo} {

@@ -68,7 +68,7 @@ func playPipelineHandler(w *world) {
 }
 
 // raftWithTenEntries creates a raft node for S2, with a log that ends at index 10. It returns a function that
-// passes a message to that node. If the node panics, the function recovers and adds the panic to the scene's output.
+// passes a message to that node. If the node panics, the function recovers and adds the panic to the demo's output.
 func raftWithTenEntries(w *world) func(pb.Message) {
 	storage := raft.NewMemoryStorage()
 	at := pb.SnapshotMetadata{Index: 10, Term: term, ConfState: pb.ConfState{Voters: []uint64{1, 2, 3}}}
@@ -91,7 +91,7 @@ func raftWithTenEntries(w *world) func(pb.Message) {
 			}
 		}()
 		w.note("S2: Process(%s)", describe(m))
-		_ = node.Step(m) // the scene is about panics, not about errors
+		_ = node.Step(m) // the demo is about panics, not about errors
 	}
 }
 

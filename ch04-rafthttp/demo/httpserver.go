@@ -51,7 +51,7 @@ var httpServerSteps = []play.Step{
 func serve(server *http.Server) (addr string, stop func()) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
-		panic(err) // the scene needs a loopback network
+		panic(err) // the demo needs a loopback network
 	}
 	ended := make(chan error, 1)
 	go func() { ended <- server.Serve(l) }()

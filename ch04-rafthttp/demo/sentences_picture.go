@@ -2,7 +2,7 @@ package demo
 
 import "insideetcd/ch01-intro/support/lang"
 
-// captions maps the names of a scene's frames to their captions. Frames whose names differ only by a suffix in
+// captions maps the names of a demo's frames to their captions. Frames whose names differ only by a suffix in
 // brackets share a caption. The caption "broken" replaces the one listed before it if a planted bug has done damage.
 type captions map[string]lang.Text
 
@@ -413,7 +413,7 @@ var snapshotHandlerCaptions = captions{
 
 // labels holds the words that appear inside the pictures.
 var labels = map[string]lang.Text{
-	"hint":  {EN: "Step through the scene, and see what becomes of each message.", ZH: "逐步播放，看每個訊息的去向。"},
+	"hint":  {EN: "Step through the demo, and see what becomes of each message.", ZH: "逐步播放，看每個訊息的去向。"},
 	"bytes": {EN: "{} bytes", ZH: "{}位元組"},
 
 	// The views "layers", "routes", "workers" and "inbox" use these labels.

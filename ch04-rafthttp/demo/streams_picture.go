@@ -12,7 +12,7 @@ type field struct {
 	Size int    `json:"size"`
 }
 
-// fieldsByLength lists the fields of the four kinds of write in the scene "writer", which all differ in length: a
+// fieldsByLength lists the fields of the four kinds of write in the demo "writer", which all differ in length: a
 // long append, a short append, a heartbeat and a link heartbeat.
 var fieldsByLength = map[int][]field{
 	47: {{"form", 1}, {"length", 8}, {"header", 12}, {"entry", 8}, {"rest", 18}},

@@ -153,7 +153,7 @@ func (m *stubMember) ReportSnapshot(id uint64, status raft.SnapshotStatus) {
 }
 
 // SaveDBFrom pretends to save a database. It reads the data into memory, sleeps for m.syncTime to simulate an
-// fsync, and adds the call to the scene's output.
+// fsync, and adds the call to the demo's output.
 func (m *stubMember) SaveDBFrom(r io.Reader, index uint64) (int64, error) {
 	m.database.Reset()
 	n, err := m.database.ReadFrom(r)

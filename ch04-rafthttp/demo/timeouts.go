@@ -74,7 +74,7 @@ func playClient(w *world) {
 		<-r.Context().Done() // wait until the client closes the connection
 		select {
 		case givenUp[r.URL.Path] <- struct{}{}:
-		default: // the scene is not waiting for this request
+		default: // the demo is not waiting for this request
 		}
 	})}
 	l, err := w.net.Host(host(2)).Listen(addr(2))

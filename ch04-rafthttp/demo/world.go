@@ -17,7 +17,7 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// A world is the environment of one scene: its network, its members, and the events waiting to be printed.
+// A world is the environment of one demo: its network, its members, and the events waiting to be printed.
 type world struct {
 	lang.Story
 	net     *memnet.Network
@@ -27,13 +27,13 @@ type world struct {
 	events []string
 	recorder
 
-	// These fields describe the latest request from ask, and the message that a scene has put into it.
+	// These fields describe the latest request from ask, and the message that a demo has put into it.
 	asked    *http.Request
 	askedFor string
 	posted   pb.Message
 }
 
-// inWorld returns a scene function that calls play with a new world, and stops all members afterward.
+// inWorld returns a demo function that calls play with a new world, and stops all members afterward.
 func inWorld(play func(*world)) func(lang.Story) error {
 	return func(story lang.Story) error {
 		w := &world{Story: story, net: memnet.New()}
@@ -78,7 +78,7 @@ func (w *world) connect(a, b *stubMember) {
 	w.pass(150 * time.Millisecond) // the first dial from a to b was rejected, and is retried after 100ms
 }
 
-// term is the leader's term in all scenes.
+// term is the leader's term in all demos.
 const term = 3
 
 var (
@@ -124,7 +124,7 @@ func describe(m pb.Message) string {
 	return m.Type.String()
 }
 
-// A filter lets a scene observe or delay the requests whose path begins with prefix. Any of its functions may be
+// A filter lets a demo observe or delay the requests whose path begins with prefix. Any of its functions may be
 // nil.
 type filter struct {
 	prefix string
@@ -172,7 +172,7 @@ func (a filteredResponse) Write(b []byte) (int, error) {
 // Unwrap gives http.ResponseController access to the underlying writer's Flush and deadline methods.
 func (a filteredResponse) Unwrap() http.ResponseWriter { return a.ResponseWriter }
 
-// request returns a request with the headers that a Transport would set, which a scene can then tamper with.
+// request returns a request with the headers that a Transport would set, which a demo can then tamper with.
 func request(from, to ids.ID, method, path string, body []byte) *http.Request {
 	r, err := http.NewRequest(method, url(to)+path, bytes.NewReader(body))
 	must(err)
@@ -189,7 +189,7 @@ func withHeader(r *http.Request, name, value string) *http.Request {
 	return r
 }
 
-// ask sends r, and adds the response to the scene's output. The what argument describes the request in that output.
+// ask sends r, and adds the response to the demo's output. The what argument describes the request in that output.
 // If the response is a stream, ask returns its body. Otherwise it returns http.NoBody.
 func (w *world) ask(what string, r *http.Request) (stream io.ReadCloser) {
 	w.mu.Lock()

@@ -1,7 +1,7 @@
-// Package demo contains the demos for chapter 5. Each demo, called a scene, runs the real log on a
+// Package demo contains the demos for chapter 5. Each demo, called a demo, runs the real log on a
 // simulated disk (see member.go) and prints what happens. The tour in overview.go plays a few of them.
 //
-// A scene can also produce a picture for the browser, as a series of frames that hold plain data.
+// A demo can also produce a picture for the browser, as a series of frames that hold plain data.
 // The files whose names end in _picture.go build those frames, and JavaScript in final/course/companion
 // draws them.
 package demo
@@ -15,7 +15,7 @@ import (
 	"insideetcd/ch05-wal-snap/sim/simlog"
 )
 
-// All lists the chapter's scenes. The pages in ../book explain them.
+// All lists the chapter's demos. The pages in ../book explain them.
 var All = []play.Demo{
 	{Name: "create", Section: "5.1.1", About: createAbout, Play: playCreate},
 	{Name: "open", Section: "5.1.2", About: openAbout, Play: playOpen},

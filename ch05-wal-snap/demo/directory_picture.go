@@ -252,8 +252,8 @@ var (
 
 var directoryWords = map[string]lang.Text{
 	"hint": {
-		EN: "Step through the scene. Hatched items are unused or deleted.",
-		ZH: "逐步查看這個場景。斜線表示沒用到或已刪除。",
+		EN: "Step through the demo. Hatched items are unused or deleted.",
+		ZH: "逐步查看這個示範。斜線表示沒用到或已刪除。",
 	},
 	"calls":           {EN: "Disk calls", ZH: "磁碟呼叫"},
 	"cut":             {EN: "Power cut after {}", ZH: "{}之後斷電"},

@@ -16,7 +16,7 @@ import (
 	"insideetcd/ch05-wal-snap/wal/walpb"
 )
 
-// statesOf plays a scene, and returns the states of its frames by name.
+// statesOf plays a demo, and returns the states of its frames by name.
 func statesOf[State any](t *testing.T, play func(lang.Story) error) map[string]State {
 	story, states := lang.Story{Out: io.Discard, In: lang.English, Picture: new(lang.Picture)}, map[string]State{}
 	require.NoError(t, play(story))
@@ -28,7 +28,7 @@ func statesOf[State any](t *testing.T, play func(lang.Story) error) map[string]S
 	return states
 }
 
-// Two scenes damage a log at each byte, by zeroing the rest of the log or by flipping a bit. The test repeats
+// Two demos damage a log at each byte, by zeroing the rest of the log or by flipping a bit. The test repeats
 // each damage, and checks that the drawn result of a restart agrees with Verify. A flipped bit may go
 // unnoticed only in the padding of a record.
 func TestDrawnVerdictsMatchVerifyAtEveryByte(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// framesOf plays a scene. It returns the state of each frame by name, and the scene's output with all
+// framesOf plays a demo. It returns the state of each frame by name, and the demo's output with all
 // white space reduced to single spaces.
 func framesOf[State any](t *testing.T, play func(lang.Story) error) (map[string]State, string) {
 	var picture lang.Picture
@@ -29,7 +29,7 @@ func framesOf[State any](t *testing.T, play func(lang.Story) error) (map[string]
 }
 
 // In every frame, each record that a reader gets must be drawn either in the buffer or in the file, but not in
-// both. The scene must also print those records.
+// both. The demo must also print those records.
 func TestTheBatchPictureHasEachRecordInOnePlace(t *testing.T) {
 	frames, printed := framesOf[batchFrame](t, playBackend)
 	for name, f := range frames {
@@ -75,7 +75,7 @@ func TestThePagesPictureHasThePrintedPages(t *testing.T) {
 }
 
 // Each frame of the picture shows the pages of a file. The file's size and the size in use, computed from those
-// pages, must appear in the text that the scene prints.
+// pages, must appear in the text that the demo prints.
 func TestTheSizePictureMatchesTheOutput(t *testing.T) {
 	frames, printed := framesOf[struct {
 		Pages int

@@ -20,7 +20,7 @@ func TestTheWatchersDrawnAreThoseCounted(t *testing.T) {
 	var out strings.Builder
 	var picture lang.Picture
 	require.NoError(t, playWatch(lang.Story{Out: &out, In: lang.English, Picture: &picture}))
-	// The scene prints no line for the compaction.
+	// The demo prints no line for the compaction.
 	frames := slices.DeleteFunc(picture.Frames, func(f lang.Frame) bool { return f.Name == "compact" })
 	lines := regexp.MustCompile(`(?m)^ +(.+?) +(synced \d.*)$`).FindAllStringSubmatch(out.String(), -1)
 	require.Len(t, frames, len(lines))

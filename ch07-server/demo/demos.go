@@ -1,9 +1,9 @@
-// Package demo contains the scenes of chapter 7, which are short demonstrations that run real code,
+// Package demo contains the demos of chapter 7, which are short demonstrations that run real code,
 // and the tour that plays a few of them in sequence.
 //
-// The scenes are listed in demos.go, and each has a file of its own. They get a single member or a
+// The demos are listed in demos.go, and each has a file of its own. They get a single member or a
 // bare state machine from setup.go, or a whole cluster from group.go. The file picture.go and those
-// that end in _picture.go draw the scenes for the browser.
+// that end in _picture.go draw the demos for the browser.
 package demo
 
 import (
@@ -13,7 +13,7 @@ import (
 	"insideetcd/ch01-intro/support/play"
 )
 
-// All lists the chapter's scenes (runnable demos). The guided code walks in the book directory
+// All lists the chapter's demos (runnable demos). The guided code walks in the book directory
 // explain them.
 var All = []play.Demo{
 	{Name: "ready", Section: "7.1", Play: withMember(ready),
@@ -54,7 +54,7 @@ var All = []play.Demo{
 // afterward.
 func withDir(run func(lang.Story, string) error) func(lang.Story) error {
 	return func(story lang.Story) error {
-		dir, err := os.MkdirTemp("", "ch07-scene-")
+		dir, err := os.MkdirTemp("", "ch07-demo-")
 		if err != nil {
 			return err
 		}

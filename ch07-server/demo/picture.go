@@ -24,7 +24,7 @@ type caption struct {
 	Expect facts
 }
 
-// A film draws the picture of a scene, with one frame after each request. The frames are named
+// A film draws the picture of a demo, with one frame after each request. The frames are named
 // "request 1", "request 2" and so on.
 type film struct {
 	story    lang.Story

@@ -14,7 +14,7 @@ import (
 	"insideetcd/ch01-intro/support/trace/trail"
 )
 
-// lastFrame plays a scene, decodes the state of its last frame into state, and returns what the scene printed.
+// lastFrame plays a demo, decodes the state of its last frame into state, and returns what the demo printed.
 func lastFrame(t *testing.T, play func(lang.Story) error, state any) string {
 	var out strings.Builder
 	var picture lang.Picture
@@ -23,7 +23,7 @@ func lastFrame(t *testing.T, play func(lang.Story) error, state any) string {
 	return out.String()
 }
 
-// A scene both prints and draws the steps (hops) that a put takes through the server. The drawing, a waterfall
+// A demo both prints and draws the steps (hops) that a put takes through the server. The drawing, a waterfall
 // chart, must agree with the text on the number of hops, the revision and the position in the source code.
 func TestTheWaterfallHasThePrintedHops(t *testing.T) {
 	var w trail.Waterfall
@@ -43,7 +43,7 @@ func TestTheWaterfallHasThePrintedHops(t *testing.T) {
 	require.Contains(t, printed, fmt.Sprintf("%s:%d  %s", w.Code.File, w.Code.Line, w.Code.Function))
 }
 
-// The compaction scene prints a line and draws a frame for each entry. The two must agree on the entry's index,
+// The compaction demo prints a line and draws a frame for each entry. The two must agree on the entry's index,
 // the revision and the result.
 func TestTheFramesHaveThePrintedEntries(t *testing.T) {
 	var out strings.Builder
@@ -63,7 +63,7 @@ func TestTheFramesHaveThePrintedEntries(t *testing.T) {
 	}
 }
 
-// No frame in these recorded scenes may contradict its caption, because they were recorded without planted bugs
+// No frame in these recorded demos may contradict its caption, because they were recorded without planted bugs
 // (bugs that a reader turns on deliberately). A frame that does contradict its caption shows a standard warning,
 // whose English text is differs.EN.
 func TestOnlyPlantedBugsContradictACaption(t *testing.T) {

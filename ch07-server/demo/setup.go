@@ -53,7 +53,7 @@ func withMember(play func(lang.Story, *member) error) func(lang.Story) error {
 		m.cfg.ClientURLs = nil
 		m.cfg.Hop = m.hop
 
-		// Make sure that neither an election timeout nor a periodic commit happens during the scene.
+		// Make sure that neither an election timeout nor a periodic commit happens during the demo.
 		m.cfg.TickMs = 10
 		m.cfg.ElectionTicks = 6000
 		m.cfg.BackendBatchInterval = time.Hour

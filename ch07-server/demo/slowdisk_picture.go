@@ -17,8 +17,8 @@ func slowDiskFilm(story lang.Story, m1, m2 *member) *film {
 
 var slowDiskWords = map[string]lang.Text{
 	"hint": {
-		EN: "Times are drawn as the scene configures them. The warnings and the election come from its run.",
-		ZH: "時間按場景的設定畫出，警告和選舉則來自實際執行的結果。",
+		EN: "Times are drawn as the demo configures them. The warnings and the election come from its run.",
+		ZH: "時間按示範的設定畫出，警告和選舉則來自實際執行的結果。",
 	},
 	"disk":     {EN: "m1: disk", ZH: "m1：磁碟"},
 	"apply":    {EN: "m1: apply loop", ZH: "m1：套用迴圈"},

@@ -38,7 +38,7 @@ type cluster struct {
 // calls run with that cluster.
 func inCluster(run func(*cluster), names ...string) func(lang.Story) error {
 	return func(story lang.Story) error {
-		dir := play.Get(os.MkdirTemp("", "ch08-scene-"))
+		dir := play.Get(os.MkdirTemp("", "ch08-demo-"))
 		defer os.RemoveAll(dir)
 		ctx, cancel := context.WithTimeout(context.Background(), 20*time.Minute)
 		defer cancel()

@@ -8,7 +8,7 @@ import (
 	"insideetcd/ch01-intro/support/play"
 )
 
-// A partition is the state of a frame of the "cutoff" scene, which partition.js draws.
+// A partition is the state of a frame of the "cutoff" demo, which partition.js draws.
 type partition struct {
 	cluster *cluster
 	IsCut   bool              `json:"isCut"`

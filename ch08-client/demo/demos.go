@@ -1,11 +1,11 @@
-// Package demo contains the demonstrations for chapter 8, which are called scenes, and the narrated tour
+// Package demo contains the demonstrations for chapter 8, which are called demos, and the narrated tour
 // that plays a few of them (overview.go).
 //
-// The scenes in protofile.go, grpc_server.go and grpc_client.go introduce gRPC, using the small service in
+// The demos in protofile.go, grpc_server.go and grpc_client.go introduce gRPC, using the small service in
 // package tinykv. Those in kvserver.go, trace.go, reads.go, client.go, keys.go and failover.go run in real
 // time, on members that members.go starts. Those in calls.go, retry.go, watches.go and locks.go need
 // timeouts to expire, so they run in virtual time, on the cluster in cluster.go. The files named
-// *_picture.go draw the scenes for the browser.
+// *_picture.go draw the demos for the browser.
 package demo
 
 import (

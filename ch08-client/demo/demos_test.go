@@ -10,7 +10,7 @@ import (
 	"insideetcd/ch01-intro/support/play"
 )
 
-// Each scene checks its own claims as it plays. The test also checks that it leaves no goroutine running.
+// Each demo checks its own claims as it plays. The test also checks that it leaves no goroutine running.
 func TestEachStepProvesItsSentence(t *testing.T) {
 	for _, s := range []play.Demo{protoFileDemo, grpcServerDemo, grpcClientDemo} {
 		t.Run(s.Name, func(t *testing.T) {

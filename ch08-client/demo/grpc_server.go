@@ -33,13 +33,13 @@ and step 4 to Server.StopClients in ch07-server/api/serve/server.go.
 Try next: add "rpc Delete(GetRequest) returns (PutResponse);" to the service KV in
 ch08-client/demo/tinykvpb/tinykv.proto, run
   go generate ./...
-and then this scene again: the server still compiles, and step 1 lists Delete. Write it in
+and then this demo again: the server still compiles, and step 1 lists Delete. Write it in
 ch08-client/demo/tinykv/server.go.`,
 		ZH: `在etcd中：第1步是ch08-client/v3rpc/grpc.go的NewServer，第4步是ch07-server/api/serve/server.go的Server.StopClients。
 接下來可以試試：在ch08-client/demo/tinykvpb/tinykv.proto的KV服務中加上
 「rpc Delete(GetRequest) returns (PutResponse);」，執行
   go generate ./...
-再執行一次這個場景：伺服器仍然可以編譯，第1步會列出Delete。請在
+再執行一次這個示範：伺服器仍然可以編譯，第1步會列出Delete。請在
 ch08-client/demo/tinykv/server.go實作它。`,
 	}),
 }

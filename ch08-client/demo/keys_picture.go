@@ -71,7 +71,7 @@ func (p *v2Picture) begin(parties ...sequence.Party) {
 	}, parties...)
 }
 
-// The following declarations draw the "keys" scene.
+// The following declarations draw the "keys" demo.
 
 // keysPicture draws the calls of the KeysAPI below the history of the store.
 type keysPicture struct {
@@ -176,7 +176,7 @@ var keysSentences = map[string]lang.Text{
 	"event 2": {EN: "The caller gets the next change, and has missed none.", ZH: "呼叫端收到下一個修改，一個也沒漏掉。"},
 }
 
-// The following declarations draw the "failover" scene.
+// The following declarations draw the "failover" demo.
 
 // attempt draws one request to one endpoint, including the failure f that was injected into it, if any.
 func (p *v2Picture) attempt(call, host, method, password string, f fault, response *http.Response) {

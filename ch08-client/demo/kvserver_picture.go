@@ -22,7 +22,7 @@ func drawRequest(story lang.Story, name string, hops []hop.Hop, r clientv3.OpRes
 		sentence = failsAtApply
 	case r.Put() != nil:
 		sentence = isWritten
-	case r.Txn() != nil: // the scene's transactions are all invalid, so only a bug lets one succeed
+	case r.Txn() != nil: // the demo's transactions are all invalid, so only a bug lets one succeed
 		sentence = isNotRefused
 		for i := range w.Hops {
 			w.Hops[i].Broken = w.Hops[i].Step == hop.Stored

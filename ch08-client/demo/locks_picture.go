@@ -79,7 +79,7 @@ func (l *contenders) joined(name string, session *concurrency.Session, locked ch
 	l.Draw("ask "+name, c, joinsQueue.With(name))
 
 	result := <-locked
-	locked <- result // put it back for the scene to read
+	locked <- result // put it back for the demo to read
 	c.Ask = ""
 	c.Reply = name + ": " + result
 	c.Wrong = len(l.Thick) > 0

@@ -83,7 +83,7 @@ func cut(response *http.Response) {
 // withPair starts a two-member cluster and calls play with its members. Member m1 is the leader, and m2
 // calls hook at each step of a request.
 func withPair(hook hop.Hook, play func(m1, m2 *etcdserver.EtcdServer) error) error {
-	dir, err := os.MkdirTemp("", "ch08-scene-")
+	dir, err := os.MkdirTemp("", "ch08-demo-")
 	if err != nil {
 		return err
 	}

@@ -27,11 +27,11 @@ var protoFileDemo = play.Demo{
 		EN: `In etcd: the services are ch08-client/v3rpc/stub/*.proto, the messages ch01-intro/api/etcdserverpb/*.proto.
 Try next: give PutRequest a field "int64 lease = 3;" in ch08-client/demo/tinykvpb/tinykv.proto, run
   go generate ./...
-and then this scene again: step 4 now fails, because the field is no longer unknown.`,
+and then this demo again: step 4 now fails, because the field is no longer unknown.`,
 		ZH: `在etcd中：服務定義在ch08-client/v3rpc/stub/*.proto，訊息在ch01-intro/api/etcdserverpb/*.proto。
 接下來可以試試：在ch08-client/demo/tinykvpb/tinykv.proto為PutRequest加上「int64 lease = 3;」，執行
   go generate ./...
-再執行一次這個場景：第4步不再成立，因為程式已經認識這個欄位。`,
+再執行一次這個示範：第4步不再成立，因為程式已經認識這個欄位。`,
 	}),
 }
 

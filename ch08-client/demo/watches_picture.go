@@ -26,7 +26,7 @@ func change(kv *mvccpb.KeyValue) sequence.Box {
 	return sequence.Box{Text: pairs(kv), Rev: kv.ModRevision}
 }
 
-// The following declarations draw the "client" scene.
+// The following declarations draw the "client" demo.
 
 // resuming draws the messages of a watch that resumes after its stream breaks. The client's goroutines only
 // queue the messages. The messages are drawn later, once the watch's caller has received the result, so

@@ -12,7 +12,7 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// A scene's picture must show the same events that the scene prints. In this scene, a watch's first stream delivers
+// A demo's picture must show the same events that the demo prints. In this demo, a watch's first stream delivers
 // revision 2 and loses revision 3, which a second stream then delivers. The picture draws each stream as a band.
 func TestThePictureShowsTheEventsThatTheCallerGets(t *testing.T) {
 	var printed strings.Builder

@@ -9,7 +9,7 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// A Board is the picture of one part of a scene. Its exported fields are the state of a frame.
+// A Board is the picture of one part of a demo. Its exported fields are the state of a frame.
 type Board struct {
 	Name    string      `json:"name"`
 	Clients []lang.Text `json:"clients,omitempty"`

@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// A Picture is the animated version of a scene (a demonstration). The web pages in final/course/companion
-// display a Picture with a slider that steps through its frames. A scene adds frames while it prints
+// A Picture is the animated version of a demo (a demonstration). The web pages in final/course/companion
+// display a Picture with a slider that steps through its frames. A demo adds frames while it prints
 // its text, so the frames and the text describe the same run. To see the frames instead of the text,
 // run a command such as `go run ./ch06-storage mvcc -frames`.
 type Picture struct {
@@ -19,7 +19,7 @@ type Picture struct {
 
 	Frames []Frame `json:"steps"`
 
-	// Failure is the error that ended the scene early, for example because a bug was planted on purpose.
+	// Failure is the error that ended the demo early, for example because a bug was planted on purpose.
 	Failure string `json:"failure,omitempty"`
 }
 

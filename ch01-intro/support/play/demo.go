@@ -1,16 +1,16 @@
-// Package play implements the command line of each chapter's program. A scene is a small
+// Package play implements the command line of each chapter's program. A demo is a small
 // demonstration that runs the code for one section of the book and prints what happens. The
 // section's walk, a guided reading in the chapter's book folder, explains that output.
 //
-//	go run ./ch05-wal-snap                    # play a few scenes with narration (see Overview)
-//	go run ./ch05-wal-snap list               # list the scenes
-//	go run ./ch05-wal-snap create -lang en    # play one scene
+//	go run ./ch05-wal-snap                    # play a few demos with narration (see Overview)
+//	go run ./ch05-wal-snap list               # list the demos
+//	go run ./ch05-wal-snap create -lang en    # play one demo
 //	go run ./ch02-raft replication 1 2        # print only the main lines of these paragraphs
 //	go run ./ch02-raft replication 1 2 -v     # print all their lines
-//	go run ./ch06-storage mvcc -frames        # print a scene's animation (see lang.Picture)
+//	go run ./ch06-storage mvcc -frames        # print a demo's animation (see lang.Picture)
 //	go run ./ch05-wal-snap sim -seeds 100     # run a tool, which has its own flags
 //
-// A scene prints the same output on every run, so that `labs without`, which removes one rule from
+// A demo prints the same output on every run, so that `labs without`, which removes one rule from
 // the code, can show exactly which lines change.
 package play
 
@@ -31,23 +31,23 @@ import (
 
 // A Demo is a demonstration or a tool that can be run from a chapter's command line.
 type Demo struct {
-	Name    string    // selects the scene on the command line
+	Name    string    // selects the demo on the command line
 	Section string    // section of the book, such as "6.2.3", or "" if the book does not cover it
-	About   lang.Text // short description for the list of scenes
+	About   lang.Text // short description for the list of demos
 
-	// Play runs the scene. If the scene cannot continue, or if one of its claims turns out to be
+	// Play runs the demo. If the demo cannot continue, or if one of its claims turns out to be
 	// false, Play either returns an error or aborts by calling Must or Check.
 	Play func(lang.Story) error
 
 	// Virtual makes Play run in virtual time (see inVirtualTime).
 	Virtual bool
 
-	// Tool is used instead of Play by scenes that parse their own flags. It returns the exit status.
+	// Tool is used instead of Play by demos that parse their own flags. It returns the exit status.
 	Tool func(args []string) int
 }
 
-// Main runs the scene that the command line selects, and then exits. The exit status is 1 if the
-// scene fails, and 2 if the command line is invalid.
+// Main runs the demo that the command line selects, and then exits. The exit status is 1 if the
+// demo fails, and 2 if the command line is invalid.
 func Main(overview Overview, demos ...Demo) {
 	os.Exit(run(Demo{Play: overview.play}, demos, os.Args[1:], os.Stdout, os.Stderr))
 }
@@ -117,7 +117,7 @@ func cutNumbers(args []string) (numbers []int, rest []string) {
 
 var (
 	usage = lang.Text{
-		EN: "With no arguments, this plays the chapter's tour. Use -lang en, zh-CN or zh-TW to set the language.\nTo play one scene, give its name. Add numbers to print only the main lines of those paragraphs,\nand -v to print all their lines:",
+		EN: "With no arguments, this plays the chapter's tour. Use -lang en, zh-CN or zh-TW to set the language.\nTo play one demo, give its name. Add numbers to print only the main lines of those paragraphs,\nand -v to print all their lines:",
 		ZH: "不加名稱時，執行本章的導覽。用-lang en、zh-CN或zh-TW選擇語言。\n名稱後面加上數字，就只顯示那幾段的主要內容；再加-v，則顯示那幾段的全部內容。可以加上的名稱：",
 	}
 	wrongFlag = lang.Text{EN: "Invalid flag: %v", ZH: "參數有誤：%v"}
@@ -128,7 +128,7 @@ var (
 func list(story lang.Story, demos []Demo) {
 	story.Title(usage)
 
-	// List the scenes in the order of the book, followed by those that have no section.
+	// List the demos in the order of the book, followed by those that have no section.
 	demos = slices.SortedStableFunc(slices.Values(demos), func(a, b Demo) int {
 		return strings.Compare(cmp.Or(a.Section, "9"), cmp.Or(b.Section, "9"))
 	})

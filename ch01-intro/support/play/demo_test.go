@@ -10,8 +10,8 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// A chapter's program plays the tour if it has no arguments, and otherwise lists the scenes or plays the named
-// one. It exits with status 1 if a scene fails, and with status 2 if the command line is wrong. An empty stdout
+// A chapter's program plays the tour if it has no arguments, and otherwise lists the demos or plays the named
+// one. It exits with status 1 if a demo fails, and with status 2 if the command line is wrong. An empty stdout
 // or stderr in the table means that nothing may be written to that stream.
 func TestTheCommandLine(t *testing.T) {
 	t.Setenv("LC_ALL", "en")
@@ -20,7 +20,7 @@ func TestTheCommandLine(t *testing.T) {
 	step := func(seen string, err error) Step {
 		return Step{vote, func() ([]string, error) { return strings.Fields(seen), err }}
 	}
-	// The scene "rainy" fails at its second step, and "silent" fails because its step shows nothing. The tool
+	// The demo "rainy" fails at its second step, and "silent" fails because its step shows nothing. The tool
 	// "sim" exits with the number of its arguments.
 	demos := []Demo{
 		{Name: "vote", Section: "2.1", About: vote, Play: func(s lang.Story) error { s.Explain(vote); return nil }},
@@ -44,9 +44,9 @@ func TestTheCommandLine(t *testing.T) {
 		{"-h", 0, listed, ""},
 		{"-lang zh-TW vote", 0, "投票", ""},
 		{"vote -lang zh-TW", 0, "投票", ""},
-		// Numbers select paragraphs. The scene "steps" has one for each step, and one for its closing text.
+		// Numbers select paragraphs. The demo "steps" has one for each step, and one for its closing text.
 		{"steps 3 1 -lang en", 0, "\n3. a vote\n   three\n\n1. a vote\n   one\n", ""},
-		{"steps 5", 1, "", "there is no paragraph 5: the scene has 4"},
+		{"steps 5", 1, "", "there is no paragraph 5: the demo has 4"},
 		{"broken", 1, "", "error: does not hold: one leader"},
 		{"rainy", 1, "1. a vote\n   this\n\n2. a vote\n   that\n", "step 2 does not hold: it rains"},
 		{"silent", 1, "1.", "nothing was seen"},

@@ -9,8 +9,8 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// An Overview is what a chapter's program shows when no scene is named. It introduces the chapter to a
-// newcomer by playing a few of its scenes.
+// An Overview is what a chapter's program shows when no demo is named. It introduces the chapter to a
+// newcomer by playing a few of its demos.
 type Overview struct {
 	// Chapter is the chapter's folder, such as "ch05-wal-snap".
 	Chapter string
@@ -22,12 +22,12 @@ type Overview struct {
 	Next []Command
 }
 
-// A Part is one section of an [Overview]. It plays a scene, or selected paragraphs of a scene.
+// A Part is one section of an [Overview]. It plays a demo, or selected paragraphs of a demo.
 type Part struct {
-	// Intro connects the scene to the previous part, and points out what to look for in the scene's output.
+	// Intro connects the demo to the previous part, and points out what to look for in the demo's output.
 	Intro lang.Text
 	// Demo selects what to play, as on the command line. For example, "read 2 3" selects the
-	// second and third paragraphs of the scene named read.
+	// second and third paragraphs of the demo named read.
 	Demo string
 }
 
@@ -39,14 +39,14 @@ type Command struct {
 
 var (
 	closing = lang.Text{
-		EN: "%s lists the chapter's walks, which explain these scenes step by step in the code. You can also try:",
-		ZH: "%s列出了本章的導讀，它們會對照程式碼逐步講解這些場景。你也可以試試：",
+		EN: "%s lists the chapter's walks, which explain these demos step by step in the code. You can also try:",
+		ZH: "%s列出了本章的導讀，它們會對照程式碼逐步講解這些示範。你也可以試試：",
 	}
-	allDemos = lang.Text{EN: "all the scenes of this chapter", ZH: "本章的所有場景"}
+	allDemos = lang.Text{EN: "all the demos of this chapter", ZH: "本章的所有示範"}
 	allLabs  = lang.Text{EN: "labs in which you write the code yourself", ZH: "需要自己寫程式的實驗"}
 )
 
-// play prints the tour. It stops at the first scene that fails.
+// play prints the tour. It stops at the first demo that fails.
 func (t Overview) play(story lang.Story) error {
 	program := "go run ./" + t.Chapter
 
@@ -55,7 +55,7 @@ func (t Overview) play(story lang.Story) error {
 		narrate(story, part.Intro.In(story.In))
 		fmt.Fprintf(story.Out, "\n$ %s %s\n", program, part.Demo)
 		if err := part.play(story); err != nil {
-			return fmt.Errorf("playing scene %q: %w", part.Demo, err)
+			return fmt.Errorf("playing demo %q: %w", part.Demo, err)
 		}
 	}
 
@@ -66,11 +66,11 @@ func (t Overview) play(story lang.Story) error {
 	return nil
 }
 
-// play prints the output of the part's scene. A vertical bar in the left margin sets the output apart
+// play prints the output of the part's demo. A vertical bar in the left margin sets the output apart
 // from the narration.
 //
-// To run the scene, play starts this program again, because a scene in virtual time exits its process
-// when the scene is done (see inVirtualTime).
+// To run the demo, play starts this program again, because a demo in virtual time exits its process
+// when the demo is done (see inVirtualTime).
 func (p Part) play(story lang.Story) error {
 	self, err := os.Executable()
 	if err != nil {
@@ -79,7 +79,7 @@ func (p Part) play(story lang.Story) error {
 	args := append(strings.Fields(p.Demo), "-lang", story.In.String())
 	output, err := exec.Command(self, args...).CombinedOutput()
 
-	// Print the output even if the scene failed, because the output ends with the reason.
+	// Print the output even if the demo failed, because the output ends with the reason.
 	for line := range strings.SplitSeq(strings.Trim(string(output), "\n"), "\n") {
 		fmt.Fprintln(story.Out, strings.TrimSpace("│ "+line))
 	}

@@ -12,8 +12,8 @@ import (
 )
 
 // asChapter is the environment variable that turns the test binary into a chapter's program, so that a
-// tour can start it to play a scene.
-const asChapter = "SCENE_TEST_AS_CHAPTER"
+// tour can start it to play a demo.
+const asChapter = "PLAY_TEST_AS_CHAPTER"
 
 func TestMain(m *testing.M) {
 	if os.Getenv(asChapter) == "" {
@@ -34,7 +34,7 @@ func TestMain(m *testing.M) {
 }
 
 // A tour prints each part after its introduction, and ends with the lesson and the next command. It must
-// continue even if a scene runs in virtual time. The scene "night" (see TestMain) does so, and sleeps from
+// continue even if a demo runs in virtual time. The demo "night" (see TestMain) does so, and sleeps from
 // midnight until 8:00.
 func TestAnOverviewContinuesAfterADemoInVirtualTime(t *testing.T) {
 	t.Setenv(asChapter, "1")
@@ -66,15 +66,15 @@ ch00-sleep/README.zh-TW.md`)
 	require.Contains(t, out.String(), "go run ./ch01-intro       下一章")
 }
 
-// The scene "broken" fails its check "one leader", so the tour must report that and must not play "night".
+// The demo "broken" fails its check "one leader", so the tour must report that and must not play "night".
 func TestAnOverviewStopsAtADemoThatFails(t *testing.T) {
-	t.Setenv(asChapter, "1") // Make the test binary play the scenes (see TestMain).
+	t.Setenv(asChapter, "1") // Make the test binary play the demos (see TestMain).
 	overview := Overview{Parts: []Part{{Demo: "broken"}, {Demo: "night"}}}
 
 	var out strings.Builder
 	err := overview.play(lang.Story{Out: &out})
 
-	require.ErrorContains(t, err, `playing scene "broken"`)
+	require.ErrorContains(t, err, `playing demo "broken"`)
 	require.Contains(t, out.String(), "does not hold: one leader")
 	require.NotContains(t, out.String(), "night")
 }

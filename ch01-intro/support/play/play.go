@@ -17,21 +17,21 @@ import (
 // A failure wraps the error that [Must] panics with.
 type failure struct{ error }
 
-// Must aborts the running scene if err is not nil. It keeps error handling from cluttering the calls
-// that a scene is meant to show.
+// Must aborts the running demo if err is not nil. It keeps error handling from cluttering the calls
+// that a demo is meant to show.
 func Must(err error) {
 	if err != nil {
 		panic(failure{err})
 	}
 }
 
-// Get returns value, or aborts the running scene if err is not nil.
+// Get returns value, or aborts the running demo if err is not nil.
 func Get[T any](value T, err error) T {
 	Must(err)
 	return value
 }
 
-// Check aborts the running scene if holds is false. The what argument describes the claim being
+// Check aborts the running demo if holds is false. The what argument describes the claim being
 // checked, and appears in the error message.
 func Check(holds bool, what string) {
 	if !holds {
@@ -39,8 +39,8 @@ func Check(holds bool, what string) {
 	}
 }
 
-// play runs the scene and returns the exit status. If paragraphs is not nil, only those paragraphs of
-// the output are printed, although the whole scene still runs.
+// play runs the demo and returns the exit status. If paragraphs is not nil, only those paragraphs of
+// the output are printed, although the whole demo still runs.
 func (s Demo) play(story, problems lang.Story, paragraphs []int) (status int) {
 	defer func() {
 		switch v := recover().(type) {
@@ -63,14 +63,14 @@ func (s Demo) play(story, problems lang.Story, paragraphs []int) (status int) {
 	all := strings.Split(strings.Trim(whole.String(), "\n"), "\n\n")
 	for _, n := range paragraphs {
 		if n < 1 || n > len(all) {
-			Must(fmt.Errorf("there is no paragraph %d: the scene has %d", n, len(all)))
+			Must(fmt.Errorf("there is no paragraph %d: the demo has %d", n, len(all)))
 		}
 		fmt.Fprintf(story.Out, "\n%s\n", all[n-1])
 	}
 	return 0
 }
 
-// draw runs the scene and prints its animation (a lang.Picture) as JSON. If the scene fails, the
+// draw runs the demo and prints its animation (a lang.Picture) as JSON. If the demo fails, the
 // failure becomes part of the animation, so that students can see the effect of a deliberate bug.
 func (s Demo) draw(out io.Writer) (status int) {
 	var picture lang.Picture

@@ -12,7 +12,7 @@ import (
 // A Demo is the part of a script that runs on one cluster. It extends from one "cluster" command to
 // the next.
 type Demo struct {
-	Name       string // the script's name, with a suffix after the script's first scene, as in "figure8-2"
+	Name       string // the script's name, with a suffix after the script's first demo, as in "figure8-2"
 	Script     string
 	Paragraphs []Paragraph
 	endless    bool // whether the cluster keeps running after the last paragraph
@@ -25,7 +25,7 @@ type Paragraph struct {
 	commands       []string
 }
 
-// Demos returns the scenes of all scripts. The result is shared and must not be modified.
+// Demos returns the demos of all scripts. The result is shared and must not be modified.
 func Demos() []Demo { return demos() }
 
 var demos = sync.OnceValue(readDemos)
@@ -74,13 +74,13 @@ func comment(lines string) (title, text lang.Text) {
 	return title, text
 }
 
-// NewDemo returns a scene in which a new cluster runs undisturbed. The settings are the arguments of
+// NewDemo returns a demo in which a new cluster runs undisturbed. The settings are the arguments of
 // the cluster command.
 func NewDemo(settings string) Demo {
 	return Demo{Paragraphs: []Paragraph{{commands: []string{"cluster " + settings}}}, endless: true}
 }
 
-// DemoOf returns the scene that contains the given paragraph of a script.
+// DemoOf returns the demo that contains the given paragraph of a script.
 func DemoOf(script string, paragraph int) (Demo, error) {
 	isWanted := func(p Paragraph) bool { return p.Number == paragraph }
 	for _, demo := range Demos() {
@@ -91,12 +91,12 @@ func DemoOf(script string, paragraph int) (Demo, error) {
 	return Demo{}, fmt.Errorf("scenario: there is no script %q with a paragraph %d", script, paragraph)
 }
 
-// DemoNamed returns the scene with the given name, such as "figure8-2".
+// DemoNamed returns the demo with the given name, such as "figure8-2".
 func DemoNamed(name string) (Demo, error) {
 	for _, demo := range Demos() {
 		if demo.Name == name {
 			return demo, nil
 		}
 	}
-	return Demo{}, fmt.Errorf("scenario: there is no scene %.40q", name)
+	return Demo{}, fmt.Errorf("scenario: there is no demo %.40q", name)
 }

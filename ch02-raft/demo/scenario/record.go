@@ -10,16 +10,16 @@ import (
 	"insideetcd/ch02-raft/sim/record"
 )
 
-// An Act is a command that the user inserts into an animated scene, for example to crash a server. The
+// An Act is a command that the user inserts into an animated demo, for example to crash a server. The
 // command is executed when the number of moves so far (ticks, deliveries and other small changes)
-// reaches After. The rest of the scene's own commands are then skipped.
+// reaches After. The rest of the demo's own commands are then skipped.
 type Act struct {
 	After   int
 	Command string
 }
 
 // These constants limit the size of a recording. The limits are needed because users can add their own
-// commands to a scene (see [Act]), and those commands are untrusted input.
+// commands to a demo (see [Act]), and those commands are untrusted input.
 const (
 	maxActs     = 100
 	maxCommand  = 60  // in bytes
@@ -43,7 +43,7 @@ const (
 // that the user has inserted (see [Act]) or because the recording has ended.
 var errEnough = errors.New("no further move is wanted")
 
-// Record plays the scene and returns a recording of every step. Each of the acts interrupts the scene
+// Record plays the demo and returns a recording of every step. Each of the acts interrupts the demo
 // with an extra command, after which the cluster keeps running on its own for a while.
 func (s Demo) Record(engine sim.Engine, acts ...Act) (record.Recording, error) {
 	return s.RecordUntil(engine, 0, acts...)
@@ -71,7 +71,7 @@ func (s Demo) RecordUntil(engine sim.Engine, until int, acts ...Act) (record.Rec
 	return r.Recording, err
 }
 
-// A recorder plays and records a scene's commands, and interrupts them to execute the commands that
+// A recorder plays and records a demo's commands, and interrupts them to execute the commands that
 // the user has added (see [Act]).
 type recorder struct {
 	*record.Recorder

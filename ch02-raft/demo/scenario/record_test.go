@@ -19,7 +19,7 @@ func steps(t *testing.T, s Demo, acts ...Act) record.Recording {
 	return r
 }
 
-// A scene can be recorded for an animation, or played as a script. Both must give the same lines of output.
+// A demo can be recorded for an animation, or played as a script. Both must give the same lines of output.
 func TestARecordingShowsWhatItsScriptPrints(t *testing.T) {
 	for _, demo := range Demos() {
 		r := steps(t, demo)
@@ -67,7 +67,7 @@ func TestABranchKeepsAllEarlierSteps(t *testing.T) {
 	}
 }
 
-// The user drops the second message of a scene just after it is sent. That message must be lost in the step
+// The user drops the second message of a demo just after it is sent. That message must be lost in the step
 // of the command, and the first message must not be affected.
 func TestAnActLosesOneMessage(t *testing.T) {
 	demo := Demos()[0]

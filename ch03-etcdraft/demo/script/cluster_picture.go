@@ -159,7 +159,7 @@ func (p *painter) paintCluster(c *cluster, err error) {
 	c.events = happened{}
 	isQuietSettle := verb == "settle" && slices.Contains(p.command, "quietly")
 
-	// Elections and quiet settling are drawn without their messages. A quiet settle in the scene about leases keeps
+	// Elections and quiet settling are drawn without their messages. A quiet settle in the demo about leases keeps
 	// them, because its timeline must show which responses arrived.
 	if verb == "elect" || isQuietSettle && p.topic != "leases" {
 		events.arrived, events.lost = nil, nil

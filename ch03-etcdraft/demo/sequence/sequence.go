@@ -1,5 +1,5 @@
 // Package sequence produces the frames of a sequence diagram, which the companion draws in a browser. The diagram
-// shows who calls whom, in which order, and the state after each call. The scenes of chapters 3 and 8 use this
+// shows who calls whom, in which order, and the state after each call. The demos of chapters 3 and 8 use this
 // package.
 package sequence
 
@@ -65,7 +65,7 @@ type Frame struct {
 	Rows    []Row   `json:"rows"`
 }
 
-// A Diagram records the calls among a fixed set of parties. A scene may draw several diagrams, one after another.
+// A Diagram records the calls among a fixed set of parties. A demo may draw several diagrams, one after another.
 type Diagram struct {
 	Thick []Party // the parties whose lanes will be thick in the following frames
 

@@ -22,7 +22,7 @@ func cutOff(all []memberStatus, number int, term uint64, follows int) []memberSt
 }
 
 // For each state of the cluster, the function describe must say who leads and who is unavailable, explain what
-// that means, and name the walk (a tour of the code) that covers the situation.
+// that means, and name the walk (a guided reading of the code) that covers the situation.
 //
 // The function members takes a term and then the leader that each member follows, or 0 if the member does not
 // respond, or -1 if it was killed.

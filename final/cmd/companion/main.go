@@ -1,4 +1,4 @@
-// Command companion serves the book's walks (guided tours of the code), the code itself and animated pictures
+// Command companion serves the book's walks (guided readings of the code), the code itself and animated pictures
 // to a browser, without starting a cluster.
 //
 //	go run ./final/cmd/companion -open          open the pages in a browser

@@ -19,14 +19,14 @@ import (
 //	<!-- cue: Two of three have entry 2. | replication 2 | S1 commits up to 2 | 2/t1 | first text … last text -->
 //	<!-- cue: The oldest record stays. | mvcc | compact 5 | 2.0 | first text … last text -->
 //
-// The first form refers to a script from chapter 2, and the second to a frame of any other scene
+// The first form refers to a script from chapter 2, and the second to a frame of any other demo
 // (see lang.Picture). The five parts, separated by "|", fill in Sentence, Script (followed by
-// Paragraph, for a script), Event, Mark and Code. Trailing parts may be empty or omitted. A scene of
+// Paragraph, for a script), Event, Mark and Code. Trailing parts may be empty or omitted. A demo of
 // another chapter is written with its folder, as in "ch06-storage/mvcc".
 //
-// Writing "mvcc without" instead of "mvcc" selects a run of the scene with a bug planted in the code,
+// Writing "mvcc without" instead of "mvcc" selects a run of the demo with a bug planted in the code,
 // namely the bug that a command in the same section plants. If there are several, it is the nearest one
-// above the cue. All cues for one bug must refer to the same scene. A Chinese page has the same cues in
+// above the cue. All cues for one bug must refer to the same demo. A Chinese page has the same cues in
 // the same order, but each of them gives only the sentence and its notes.
 //
 // Writing "figure:" instead of "cue:" also puts a still picture of the moment into the Markdown file,
@@ -34,18 +34,18 @@ import (
 type Cue struct {
 	Sentence  string   // caption for the moment
 	Notes     []string // up to two labels for nodes, written after the sentence as in " // S5: can still win"
-	Chapter   string   // folder of the chapter that the script or the scene belongs to
-	Script    string   // name of the script or the scene
+	Chapter   string   // folder of the chapter that the script or the demo belongs to
+	Script    string   // name of the script or the demo
 	Paragraph int      // paragraph of the script, as in go run ./ch02-raft replication 2
 	Bug       string   // ID of the planted bug, if any
 
 	// For a script, Event is text that appears in one of the paragraph's events, or empty to select
-	// the end of the paragraph. For any other scene, it is the name of a frame.
+	// the end of the paragraph. For any other demo, it is the name of a frame.
 	Event string
 
 	// Mark is the thing to highlight. For a script it is a node, such as S1, or a log entry, such as
 	// 2/t1 (index 2, term 1). The name of a view may follow, as in "S1 lease"; the companion's
-	// raftstage.js lists the views. For any other scene, the meaning depends on the animation.
+	// raftstage.js lists the views. For any other demo, the meaning depends on the animation.
 	Mark string
 
 	// Parts names the parts of the picture that the page hides, by their CSS classes. They are written after
@@ -122,7 +122,7 @@ func (r *reader) moment(c *Cue, text string) {
 
 	m := cueMoment.FindStringSubmatch(text)
 	if m == nil || m[2] == "" && c.Event == "" || m[2] != "" && !cueMark.MatchString(c.Mark) {
-		r.add(c.Line, "a cue is: sentence | script paragraph | event | S1 or 2/t1 | first … last; or: sentence | scene | frame | mark | first … last")
+		r.add(c.Line, "a cue is: sentence | script paragraph | event | S1 or 2/t1 | first … last; or: sentence | demo | frame | mark | first … last")
 		return
 	}
 	script, paragraph, withBug := m[1], m[2], m[3] != ""
@@ -170,7 +170,7 @@ func (w Walk) LinesOf(top fs.FS, c Cue) (CueLines, error) {
 }
 
 // RecordingFile returns the path at which go generate stores a recorded animation. The name argument
-// identifies the scene or the deliberately planted bug that the animation shows.
+// identifies the demo or the deliberately planted bug that the animation shows.
 func RecordingFile(chapter, name string) string {
 	return chapter + "/book/recordings/" + name + ".json"
 }

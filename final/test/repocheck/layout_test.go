@@ -16,7 +16,7 @@ import (
 var ofTheCourse = regexp.MustCompile(`^` + module + `/ch[^/]*($|/(book|demo|sim|cmd)(/|$))`)
 
 // toolsOfChapters matches the only programs that a chapter may have apart from its main one. Any other
-// demonstration has to be a scene.
+// demonstration has to be a demo.
 var toolsOfChapters = regexp.MustCompile(`/cmd/(dumplogs|raftexample)$`)
 
 // TestChaptersFollowTheLayout checks that the chapters have the layout that ARCHITECTURE.md describes.
@@ -36,7 +36,7 @@ func misplaced(packages []goPackage) (lines []string) {
 			continue
 		}
 		if p.Name == "main" && strings.Count(p.ImportPath, "/") > 1 && !toolsOfChapters.MatchString(p.ImportPath) {
-			lines = append(lines, p.ImportPath+" is a second program of its chapter: make it a scene")
+			lines = append(lines, p.ImportPath+" is a second program of its chapter: make it a demo")
 		}
 		for _, imported := range p.Imports {
 			if ofTheCourse.MatchString(imported) && !ofTheCourse.MatchString(p.ImportPath) {
@@ -48,11 +48,11 @@ func misplaced(packages []goPackage) (lines []string) {
 }
 
 // The layout check must report two mistakes. One is a second program in a chapter, apart from the tools dumplogs
-// and raftexample. A demonstration should instead be a subcommand (a scene) of the first program. The other is a
+// and raftexample. A demonstration should instead be a subcommand (a demo) of the first program. The other is a
 // package that implements etcd, such as wal, and imports teaching code outside its tests.
 func TestTheLayoutCheckCanFail(t *testing.T) {
 	require.Equal(t, []string{
-		"insideetcd/ch05-x/cmd/show is a second program of its chapter: make it a scene",
+		"insideetcd/ch05-x/cmd/show is a second program of its chapter: make it a demo",
 		"insideetcd/ch05-x/wal is part of etcd, and imports insideetcd/ch05-x/sim/simdisk of the course",
 	}, misplaced([]goPackage{
 		{ImportPath: "insideetcd/ch05-x", Name: "main", Imports: []string{"insideetcd/ch05-x/demo"}},

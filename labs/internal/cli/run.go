@@ -12,7 +12,7 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// scenes maps each lab to a demo program that exercises the lab's functions, written as the arguments
+// demos maps each lab to a demo program that exercises the lab's functions, written as the arguments
 // to `go run`. Lab 9A has no entry, because only its tests start a cluster.
 //
 // The demos are chosen here because the ones in a lab's reading material are often unsuitable. They may

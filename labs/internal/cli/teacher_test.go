@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Every lab except 9A must have a scene, which is the program that `labs run` runs on a student's code. In both
+// Every lab except 9A must have a demo, which is the program that `labs run` runs on a student's code. In both
 // languages, the file ANSWERS must also have two lists of answers for each lab. Each list must be numbered like the
 // questions under the same heading in the lab's README.
 func TestEveryLabHasADemoAndAnswers(t *testing.T) {
@@ -24,7 +24,7 @@ func TestEveryLabHasADemoAndAnswers(t *testing.T) {
 	for _, l := range labs {
 		if l.ID != "9A" {
 			folder, _, _ := strings.Cut(demos[l.ID], " ")
-			require.FileExists(t, filepath.Join(clone, folder, "main.go"), "the scene of lab %s", l.ID)
+			require.FileExists(t, filepath.Join(clone, folder, "main.go"), "the demo of lab %s", l.ID)
 		}
 		for _, in := range []lang.Language{lang.English, lang.Traditional} {
 			_, answers, _ := strings.Cut(string(read(t, clone, in.Document("labs/ANSWERS"))), "\n## ["+l.ID+" ")

@@ -12,7 +12,7 @@ var (
 	}
 	RunFailed = lang.Text{
 		EN: "The program failed. Run `go run ./labs check` to find out more. If all checks pass, you lose no points for this. The program expects exactly the behavior of the reference solution, and your solution may differ from it.",
-		ZH: "程式出錯了，可以用`go run ./labs check`查找原因。如果檢查全部通過，就不會扣分：這個示範程式要求行為與參考實作完全一致，而你的寫法可能略有不同。",
+		ZH: "程式出錯了，可以用`go run ./labs check`查找原因。如果檢查全部通過，就不會扣分：這個示範要求行為與參考實作完全一致，而你的寫法可能略有不同。",
 	}
 )
 

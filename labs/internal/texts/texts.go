@@ -76,7 +76,7 @@ var (
 		"check":  {EN: "run the tests and explain the first failure", ZH: "執行測試，並解釋第一個失敗的測試"},
 		"hint":   {EN: "get a hint for the task; repeat for more", ZH: "給出目前任務的提示，再次執行會更詳細"},
 		"trace":  {EN: "show the failed test step by step", ZH: "顯示失敗測試的執行軌跡"},
-		"run":    {EN: "run one of the demo programs on your code", ZH: "用你的程式碼跑一個示範程式"},
+		"run":    {EN: "run one of the demo programs on your code", ZH: "用你的程式碼跑一個示範"},
 		"cluster": {
 			EN: "run your node as three real processes, or test them in a storm",
 			ZH: "用你的節點啟動真實的三節點叢集，或者做風暴測試",
@@ -273,7 +273,7 @@ var (
 	}
 	NotShown = lang.Text{
 		EN: "There is no rule %q, or no program that shows its effect. Run `go run ./labs without` to see the rules that you can remove.",
-		ZH: "沒有%q這條規則，或者它沒有配套的示範程式。用`go run ./labs without`可以查看哪些規則可以拿掉。",
+		ZH: "沒有%q這條規則，或者它沒有配套的示範。用`go run ./labs without`可以查看哪些規則可以拿掉。",
 	}
 	SameOutput = lang.Text{EN: "The program's output is the same without this rule.", ZH: "拿掉這條規則後，程式的輸出沒有變化。"}
 
