@@ -1,8 +1,8 @@
-// This program runs the demonstrations for chapter 1, which covers what etcd is for, its data
-// model, and how the code is organized.
+// This program plays the demos of chapter 1, which covers what etcd is for, its data model, and
+// how the code is organized.
 //
-//	go run ./ch01-intro         # take the tour
-//	go run ./ch01-intro list    # list the demos
+//	go run ./ch01-intro         # play a few demos with narration
+//	go run ./ch01-intro list    # list all demos
 package main
 
 import (

@@ -1,7 +1,7 @@
-// This program runs the demonstrations for chapter 2, which covers Raft as the paper describes it.
+// This program plays the demos of chapter 2, which covers Raft as the paper describes it.
 //
-//	go run ./ch02-raft         # take the tour
-//	go run ./ch02-raft list    # list the demos
+//	go run ./ch02-raft         # play a few demos with narration
+//	go run ./ch02-raft list    # list all demos
 package main
 
 import (

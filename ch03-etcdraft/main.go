@@ -1,8 +1,8 @@
-// This program runs the demos of chapter 3, which covers the raft library and an application built on
-// it. Each demo is called a demo, and the tour plays several of them with a narration.
+// This program plays the demos of chapter 3, which covers the raft library and an application
+// built on it.
 //
-//	go run ./ch03-etcdraft         play the tour
-//	go run ./ch03-etcdraft list    list the demos
+//	go run ./ch03-etcdraft         # play a few demos with narration
+//	go run ./ch03-etcdraft list    # list all demos
 package main
 
 import (

@@ -1,8 +1,7 @@
-// This program runs the demos of chapter 4, which covers how members send raft messages over HTTP. Each
-// demo is called a demo, and the tour plays several of them with a narration.
+// This program plays the demos of chapter 4, which covers how members send raft messages over HTTP.
 //
-//	go run ./ch04-rafthttp         play the tour
-//	go run ./ch04-rafthttp list    list the demos
+//	go run ./ch04-rafthttp         # play a few demos with narration
+//	go run ./ch04-rafthttp list    # list all demos
 package main
 
 import (

@@ -1,7 +1,7 @@
-// This program runs the demos for chapter 5, which covers the write-ahead log and snapshot files.
+// This program plays the demos of chapter 5, which covers the write-ahead log and snapshot files.
 //
-//	go run ./ch05-wal-snap         # plays a guided tour
-//	go run ./ch05-wal-snap list    # lists the individual demos, called demos
+//	go run ./ch05-wal-snap         # play a few demos with narration
+//	go run ./ch05-wal-snap list    # list all demos
 package main
 
 import (

@@ -1,7 +1,7 @@
-// This program runs the demos for chapter 6, which covers how etcd stores keys, watches and leases.
+// This program plays the demos of chapter 6, which covers how etcd stores keys, watches and leases.
 //
-//	go run ./ch06-storage         # plays a guided tour
-//	go run ./ch06-storage list    # lists the individual demos, called demos
+//	go run ./ch06-storage         # play a few demos with narration
+//	go run ./ch06-storage list    # list all demos
 package main
 
 import (

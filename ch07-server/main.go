@@ -1,7 +1,7 @@
-// This program demonstrates chapter 7, which covers one member, from Raft down to the stores.
+// This program plays the demos of chapter 7, which covers one member, from Raft down to the stores.
 //
-//	go run ./ch07-server         plays the tour
-//	go run ./ch07-server list    lists the individual demos
+//	go run ./ch07-server         # play a few demos with narration
+//	go run ./ch07-server list    # list all demos
 package main
 
 import (

@@ -1,7 +1,7 @@
-// This program demonstrates chapter 8, which covers gRPC, the server's services, and the clients.
+// This program plays the demos of chapter 8, which covers gRPC, the server's services, and the clients.
 //
-//	go run ./ch08-client         play a narrated tour of the chapter
-//	go run ./ch08-client list    list the individual demonstrations, called demos
+//	go run ./ch08-client         # play a few demos with narration
+//	go run ./ch08-client list    # list all demos
 package main
 
 import (

@@ -1,11 +1,9 @@
-// Package demo contains the demos of chapter 1, which are small runnable demonstrations, and the
-// tour that narrates a few of them.
+// Package demo contains the demos of chapter 1.
 package demo
 
 import "insideetcd/ch01-intro/support/play"
 
-// All lists the chapter's demonstrations and tools. The walks (guided readings) in book/ explain
-// them.
+// All lists the chapter's demos. The walks in ../book explain them.
 var All = []play.Demo{
 	{Name: "sharing", Section: "1.1", About: aboutSharing, Play: sharing},
 	{Name: "uses", Section: "1.1", About: aboutUses, Play: uses},
@@ -16,6 +14,6 @@ var All = []play.Demo{
 	{Name: "layers", Section: "1.3.2", About: aboutLayers, Play: layers},
 }
 
-// must and check are shorthands for demo.Must and demo.Check, which abort a demo that cannot
+// must and check are shorthands for play.Must and play.Check, which abort a demo that cannot
 // continue. The short names keep the code of the demos uncluttered.
 var must, check = play.Must, play.Check

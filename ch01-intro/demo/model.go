@@ -16,7 +16,7 @@ import (
 )
 
 // dataModel demonstrates etcd's data model, using package model. A store is a list of changes, and
-// every other feature is a way of reading that list. Near the end, the demonstration applies one log to
+// every other feature is a way of reading that list. Near the end, the demo applies one log to
 // both a v3 and a v2 database. The counters of the two databases are easy to confuse, so they are
 // shown side by side.
 func dataModel(story lang.Story) error {

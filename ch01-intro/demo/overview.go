@@ -9,8 +9,8 @@ import (
 var Overview = play.Overview{
 	Chapter: "ch01-intro",
 	Opening: lang.Text{
-		EN: "etcd is a key-value store for the small amount of data that all the programs of a distributed system must agree on. This tour plays a few demos, which are short programs that run the chapter's code. Each one appears below the command that plays it alone.",
-		ZH: "分散式系統裡總有少量資料，所有程式都必須對它們有一致的看法，etcd就是存放這類資料的鍵值儲存系統。下面會播放幾個示範，也就是執行本章程式碼的小程式；每個示範上方都列出了單獨播放它的命令。",
+		EN: "etcd is a key-value store for the small amount of data that all the programs of a distributed system must agree on. The following demos run the chapter's code. Each one appears below the command that plays it alone.",
+		ZH: "分散式系統裡總有少量資料，所有程式都必須對它們有一致的看法，etcd就是存放這類資料的鍵值儲存系統。下面幾個示範跑的都是本章的程式碼，每個示範上方都列出了單獨播放它的命令。",
 	},
 	Parts: []play.Part{
 		{

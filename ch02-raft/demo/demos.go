@@ -1,5 +1,4 @@
-// Package demo contains the demos of chapter 2, which are small runnable demonstrations, and the
-// tour that narrates a few of them.
+// Package demo contains the demos of chapter 2.
 package demo
 
 import (
@@ -11,8 +10,7 @@ import (
 	"insideetcd/ch02-raft/sim/simcmd"
 )
 
-// All lists the chapter's demonstrations and tools. The walks (guided readings) in book/ explain
-// them.
+// All lists the chapter's demos. The walks in ../book explain them.
 var All = []play.Demo{
 	playScript("election", "2.1", lang.Text{
 		EN: "a split vote, and a candidate with an old log",

@@ -1,5 +1,4 @@
-// Package demo contains the demos of chapter 3, and the tour that plays some of them (overview.go). A demo
-// is a short program that calls the real code and prints what happens.
+// Package demo contains the demos of chapter 3. Each one calls the real code and prints what happens.
 //
 // The demos for sections 3.1 and 3.2 drive a single node by hand (nodes.go), and those for section 3.3
 // run raftexample on an in-memory network (cluster.go). Demos with several nodes are scripts, which
@@ -20,7 +19,7 @@ import (
 	"insideetcd/ch03-etcdraft/sim/raftengine"
 )
 
-// All lists the chapter's demos. The pages in the book directory explain their output.
+// All lists the chapter's demos. The walks in ../book explain them.
 var All = []play.Demo{
 	{
 		Name: "config", Section: "3.1.1", Play: playConfig,

@@ -1,5 +1,4 @@
-// Package demo contains the demos of chapter 4, and the tour that plays some of them (overview.go). A demo is a
-// short program that calls the real code and prints what happens.
+// Package demo contains the demos of chapter 4. Each one calls the real code and prints what happens.
 //
 // Most demos run the real Transport on an in-memory network, in virtual time (world.go). Behind each Transport
 // is usually a stub that only records the calls that it receives (stub_member.go), and sometimes a raft node
@@ -15,7 +14,7 @@ import (
 	"insideetcd/ch01-intro/support/play"
 )
 
-// All lists the chapter's demos. The pages in the book directory explain their output.
+// All lists the chapter's demos. The walks in ../book explain them.
 var All = []play.Demo{
 	httpServerDemo,
 	roundTripperDemo,

@@ -1,5 +1,5 @@
-// Package demo contains the demos for chapter 5. Each demo, called a demo, runs the real log on a
-// simulated disk (see member.go) and prints what happens. The tour in overview.go plays a few of them.
+// Package demo contains the demos of chapter 5. Each one runs the real log on a simulated disk (see
+// member.go) and prints what happens.
 //
 // A demo can also produce a picture for the browser, as a series of frames that hold plain data.
 // The files whose names end in _picture.go build those frames, and JavaScript in final/course/companion
@@ -15,7 +15,7 @@ import (
 	"insideetcd/ch05-wal-snap/sim/simlog"
 )
 
-// All lists the chapter's demos. The pages in ../book explain them.
+// All lists the chapter's demos. The walks in ../book explain them.
 var All = []play.Demo{
 	{Name: "create", Section: "5.1.1", About: createAbout, Play: playCreate},
 	{Name: "open", Section: "5.1.2", About: openAbout, Play: playOpen},

@@ -5,8 +5,7 @@ import (
 	"insideetcd/ch01-intro/support/play"
 )
 
-// Overview is the chapter's guided tour. It writes a log, damages it in two ways, and then shortens it
-// with a snapshot.
+// Overview writes a log, damages it in two ways, and then shortens it with a snapshot.
 var Overview = play.Overview{
 	Chapter: "ch05-wal-snap",
 	Opening: lang.Text{

@@ -1,6 +1,6 @@
-// Package demo contains the demos for chapter 6. Each demo, called a demo, is in the file of the
-// same name, and prints what happens as it uses a real store. The helpers for the v2 demos are in
-// v2.go, and the helpers for the v3 demos are in storage.go. The tour in overview.go plays a few demos.
+// Package demo contains the demos of chapter 6. Each one is in the file of the same name, and prints
+// what happens as it uses a real store. The helpers for the v2 demos are in v2.go, and those for the v3
+// demos are in storage.go.
 //
 // A demo can also produce a picture for the browser, as a series of frames that hold plain data.
 // The files whose names end in _picture.go build those frames, and JavaScript in final/course/companion
@@ -14,7 +14,7 @@ import (
 	"insideetcd/ch01-intro/support/play"
 )
 
-// All lists the chapter's demos. The pages in ../book explain them.
+// All lists the chapter's demos. The walks in ../book explain them.
 var All = []play.Demo{
 	{
 		Name:    "node",

@@ -5,8 +5,8 @@ import (
 	"insideetcd/ch01-intro/support/play"
 )
 
-// Overview is the chapter's guided tour. It shows how the v3 store keeps the history of its keys, how it
-// recovers from a crash, and how slow watchers catch up from that history.
+// Overview shows how the v3 store keeps the history of its keys, how it recovers from a crash, and
+// how slow watchers catch up from that history.
 var Overview = play.Overview{
 	Chapter: "ch06-storage",
 	Opening: lang.Text{

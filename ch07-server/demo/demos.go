@@ -1,9 +1,8 @@
-// Package demo contains the demos of chapter 7, which are short demonstrations that run real code,
-// and the tour that plays a few of them in sequence.
+// Package demo contains the demos of chapter 7.
 //
-// The demos are listed in demos.go, and each has a file of its own. They get a single member or a
-// bare state machine from setup.go, or a whole cluster from group.go. The file picture.go and those
-// that end in _picture.go draw the demos for the browser.
+// Each demo has a file of its own. It gets a single member or a bare state machine from setup.go, or
+// a whole cluster from group.go. The file picture.go and those that end in _picture.go draw the demos
+// for the browser.
 package demo
 
 import (
@@ -13,8 +12,7 @@ import (
 	"insideetcd/ch01-intro/support/play"
 )
 
-// All lists the chapter's demos (runnable demos). The guided code walks in the book directory
-// explain them.
+// All lists the chapter's demos. The walks in ../book explain them.
 var All = []play.Demo{
 	{Name: "ready", Section: "7.1", Play: withMember(ready),
 		About: lang.Text{EN: "a single member says OK only after the sync", ZH: "單一成員在落盤之後才回覆OK"}},

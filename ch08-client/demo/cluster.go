@@ -23,7 +23,7 @@ import (
 	"insideetcd/ch08-client/v3rpc"
 )
 
-// cluster is the simulated cluster for the demonstrations that run in virtual time. Its members and clients
+// cluster is the simulated cluster for the demos that run in virtual time. Its members and clients
 // talk over an in-memory network, with etcd's default timeouts, and m1 is always the first leader.
 type cluster struct {
 	*servertest.Cluster
@@ -34,7 +34,7 @@ type cluster struct {
 	slowM3  atomic.Bool // if set, m3 takes 10 s to apply its next entry
 }
 
-// inCluster returns a demonstration that starts a simulated cluster with the named members, and then
+// inCluster returns a demo that starts a simulated cluster with the named members, and then
 // calls run with that cluster.
 func inCluster(run func(*cluster), names ...string) func(lang.Story) error {
 	return func(story lang.Story) error {
@@ -149,7 +149,7 @@ func report(watch clientv3.WatchChan) string {
 	}
 }
 
-// expect prints result after the label what, and fails the demonstration unless result contains want.
+// expect prints result after the label what, and fails the demo unless result contains want.
 func (c *cluster) expect(what, result, want string) {
 	c.Show("%-29s %s", what, result)
 	play.Check(strings.Contains(result, want), what+" "+want)

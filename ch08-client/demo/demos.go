@@ -1,5 +1,4 @@
-// Package demo contains the demonstrations for chapter 8, which are called demos, and the narrated tour
-// that plays a few of them (overview.go).
+// Package demo contains the demos of chapter 8.
 //
 // The demos in protofile.go, grpc_server.go and grpc_client.go introduce gRPC, using the small service in
 // package tinykv. Those in kvserver.go, trace.go, reads.go, client.go, keys.go and failover.go run in real
@@ -13,7 +12,7 @@ import (
 	"insideetcd/ch01-intro/support/play"
 )
 
-// All lists the chapter's demonstrations. The pages in ch08-client/book explain them.
+// All lists the chapter's demos. The walks in ../book explain them.
 var All = []play.Demo{
 	protoFileDemo,
 	grpcServerDemo,

@@ -25,7 +25,7 @@ type v2Picture struct {
 }
 
 // newV2Picture returns a picture that reads the store through a client of its own, so that those reads
-// are neither printed nor affected by the failures that the demonstration injects.
+// are neither printed nor affected by the failures that the demo injects.
 func newV2Picture(ctx context.Context, story lang.Story, n *network) *v2Picture {
 	cfg := clientv2.Config{Endpoints: []string{"member"}, Transport: n.Transport}
 	observer := clientv2.NewKeysAPI(play.Get(clientv2.New(cfg)))

@@ -21,7 +21,7 @@ import (
 	"insideetcd/ch08-client/v3rpc/v3rpctest"
 )
 
-// demoTimeout keeps a demonstration from hanging if something that it waits for never happens.
+// demoTimeout keeps a demo from hanging if something that it waits for never happens.
 const demoTimeout = time.Minute
 
 // withV3 starts a member, and calls play with a v3 client for that member. If hook is not nil, the member
@@ -39,7 +39,7 @@ func withV3(hook hop.Hook, play func(context.Context, *clientv3.Client) error, o
 	})
 }
 
-// network is an HTTP transport that lets a demonstration intercept a v2 client's requests. It connects
+// network is an HTTP transport that lets a demo intercept a v2 client's requests. It connects
 // every host name to the same member.
 type network struct {
 	*http.Transport
@@ -94,7 +94,7 @@ func withPair(hook hop.Hook, play func(m1, m2 *etcdserver.EtcdServer) error) err
 	first := c.Config(filepath.Join(dir, "m1"), "m1", "m1", "m2")
 	first.InitialElectionTickAdvance = true
 	second := c.Config(filepath.Join(dir, "m2"), "m2", "m1", "m2")
-	second.ElectionTicks = 500 // long enough that m2 never campaigns during the demonstration
+	second.ElectionTicks = 500 // long enough that m2 never campaigns during the demo
 	second.Hop = hook
 
 	m1, err := c.Start(first)

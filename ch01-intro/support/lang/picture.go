@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// A Picture is the animated version of a demo (a demonstration). The web pages in final/course/companion
+// A Picture is the animated version of a demo. The web pages in final/course/companion
 // display a Picture with a slider that steps through its frames. A demo adds frames while it prints
 // its text, so the frames and the text describe the same run. To see the frames instead of the text,
 // run a command such as `go run ./ch06-storage mvcc -frames`.

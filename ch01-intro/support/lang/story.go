@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// A Story prints the output of a demonstration. It interleaves explanations, which are in the
+// A Story prints the output of a demo. It interleaves explanations, which are in the
 // user's language, with events, which are not translated.
 type Story struct {
 	Out     io.Writer

@@ -1,6 +1,6 @@
-// Package play implements the command line of each chapter's program. A demo is a small
-// demonstration that runs the code for one section of the book and prints what happens. The
-// section's walk, a guided reading in the chapter's book folder, explains that output.
+// Package play implements the command line of each chapter's program. The program plays demos, each of
+// which runs the code for one section of the book and prints what happens. The section's walk, a
+// guided reading in the chapter's book folder, explains that output.
 //
 //	go run ./ch05-wal-snap                    # play a few demos with narration (see Overview)
 //	go run ./ch05-wal-snap list               # list the demos
@@ -29,7 +29,7 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// A Demo is a demonstration or a tool that can be run from a chapter's command line.
+// A Demo is a subcommand of a chapter's program.
 type Demo struct {
 	Name    string    // selects the demo on the command line
 	Section string    // section of the book, such as "6.2.3", or "" if the book does not cover it
@@ -117,8 +117,8 @@ func cutNumbers(args []string) (numbers []int, rest []string) {
 
 var (
 	usage = lang.Text{
-		EN: "With no arguments, this plays the chapter's tour. Use -lang en, zh-CN or zh-TW to set the language.\nTo play one demo, give its name. Add numbers to print only the main lines of those paragraphs,\nand -v to print all their lines:",
-		ZH: "不加名稱時，執行本章的導覽。用-lang en、zh-CN或zh-TW選擇語言。\n名稱後面加上數字，就只顯示那幾段的主要內容；再加-v，則顯示那幾段的全部內容。可以加上的名稱：",
+		EN: "With no arguments, this plays a few demos with narration. Use -lang en, zh-CN or zh-TW to set the language.\nTo play one demo, give its name. Add numbers to print only the main lines of those paragraphs,\nand -v to print all their lines:",
+		ZH: "不加名稱時，播放本章的幾個示範，並配上解說。用-lang en、zh-CN或zh-TW選擇語言。\n名稱後面加上數字，就只顯示那幾段的主要內容；再加-v，則顯示那幾段的全部內容。可以加上的名稱：",
 	}
 	wrongFlag = lang.Text{EN: "Invalid flag: %v", ZH: "參數有誤：%v"}
 	noDemo    = lang.Text{EN: "%q is not recognized. Choose one of the names above.", ZH: "無法理解%q：請指定上面的一個名稱。"}

@@ -10,13 +10,13 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// A chapter's program plays the tour if it has no arguments, and otherwise lists the demos or plays the named
+// A chapter's program plays the overview if it has no arguments, and otherwise lists the demos or plays the named
 // one. It exits with status 1 if a demo fails, and with status 2 if the command line is wrong. An empty stdout
 // or stderr in the table means that nothing may be written to that stream.
 func TestTheCommandLine(t *testing.T) {
 	t.Setenv("LC_ALL", "en")
 	vote := lang.Text{EN: "a vote", ZH: "投票"}
-	overview := Demo{Play: func(s lang.Story) error { s.Show("the tour"); return nil }}
+	overview := Demo{Play: func(s lang.Story) error { s.Show("the overview"); return nil }}
 	step := func(seen string, err error) Step {
 		return Step{vote, func() ([]string, error) { return strings.Fields(seen), err }}
 	}
@@ -39,7 +39,7 @@ func TestTheCommandLine(t *testing.T) {
 		status         int
 		stdout, stderr string
 	}{
-		{"", 0, "the tour", ""},
+		{"", 0, "the overview", ""},
 		{"list", 0, listed, ""},
 		{"-h", 0, listed, ""},
 		{"-lang zh-TW vote", 0, "投票", ""},

@@ -46,7 +46,7 @@ var (
 	allLabs  = lang.Text{EN: "labs in which you write the code yourself", ZH: "需要自己寫程式的實驗"}
 )
 
-// play prints the tour. It stops at the first demo that fails.
+// play prints the overview. It stops at the first demo that fails.
 func (t Overview) play(story lang.Story) error {
 	program := "go run ./" + t.Chapter
 

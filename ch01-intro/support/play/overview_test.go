@@ -12,7 +12,7 @@ import (
 )
 
 // asChapter is the environment variable that turns the test binary into a chapter's program, so that a
-// tour can start it to play a demo.
+// overview can start it to play a demo.
 const asChapter = "PLAY_TEST_AS_CHAPTER"
 
 func TestMain(m *testing.M) {
@@ -33,7 +33,7 @@ func TestMain(m *testing.M) {
 	Main(Overview{}, Demo{Name: "night", Play: night, Virtual: true}, Demo{Name: "broken", Play: broken})
 }
 
-// A tour prints each part after its introduction, and ends with the lesson and the next command. It must
+// An overview prints each part after its introduction, and ends with the lesson and the next command. It must
 // continue even if a demo runs in virtual time. The demo "night" (see TestMain) does so, and sleeps from
 // midnight until 8:00.
 func TestAnOverviewContinuesAfterADemoInVirtualTime(t *testing.T) {
@@ -66,7 +66,7 @@ ch00-sleep/README.zh-TW.md`)
 	require.Contains(t, out.String(), "go run ./ch01-intro       下一章")
 }
 
-// The demo "broken" fails its check "one leader", so the tour must report that and must not play "night".
+// The demo "broken" fails its check "one leader", so the overview must report that and must not play "night".
 func TestAnOverviewStopsAtADemoThatFails(t *testing.T) {
 	t.Setenv(asChapter, "1") // Make the test binary play the demos (see TestMain).
 	overview := Overview{Parts: []Part{{Demo: "broken"}, {Demo: "night"}}}

@@ -9,8 +9,8 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// A Demo is the part of a script that runs on one cluster. It extends from one "cluster" command to
-// the next.
+// A Demo is the part of a script that runs on one cluster, which the companion plays as one animation.
+// It extends from one "cluster" command to the next.
 type Demo struct {
 	Name       string // the script's name, with a suffix after the script's first demo, as in "figure8-2"
 	Script     string

@@ -1,4 +1,4 @@
-// Package tinykv is a small key-value server that implements tinykv.proto. The demonstrations that
+// Package tinykv is a small key-value server that implements tinykv.proto. The demos that
 // introduce gRPC use this package, including its helpers for starting a server and connecting to one.
 package tinykv
 

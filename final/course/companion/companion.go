@@ -1,7 +1,7 @@
 // Package companion is a web site that shows the book's walks, the code and animated pictures side by side.
 // It is served to a browser on the local machine. A walk is a Markdown page that leads through the code in a
 // series of stops, each of which is about one declaration. A cue is a link in a walk that moves the picture
-// to a particular step of a demo, which is a scripted run of the real code.
+// to a particular step of a demo.
 //
 // A URL consists of a language and the path of a file in the project, as in /en/ch02-raft/book/en/2.2.md.
 // Relative links in the Markdown therefore work unchanged, and the same text serves both here and on a code

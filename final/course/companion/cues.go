@@ -13,7 +13,7 @@ import (
 	"insideetcd/final/course/walk"
 )
 
-// A moment identifies one step of a demo. A demo is a scripted run of the real code, shown as an animation.
+// A moment identifies one step of a demo.
 type moment struct {
 	Demo string `json:"demo"`
 	Step int    `json:"step"`

@@ -15,8 +15,8 @@ import (
 // ofTheCourse matches the packages that explain etcd. All other packages of a chapter implement etcd.
 var ofTheCourse = regexp.MustCompile(`^` + module + `/ch[^/]*($|/(book|demo|sim|cmd)(/|$))`)
 
-// toolsOfChapters matches the only programs that a chapter may have apart from its main one. Any other
-// demonstration has to be a demo.
+// toolsOfChapters matches the only programs that a chapter may have apart from its main one. Anything else
+// has to be a demo that the main program plays.
 var toolsOfChapters = regexp.MustCompile(`/cmd/(dumplogs|raftexample)$`)
 
 // TestChaptersFollowTheLayout checks that the chapters have the layout that ARCHITECTURE.md describes.
@@ -48,7 +48,7 @@ func misplaced(packages []goPackage) (lines []string) {
 }
 
 // The layout check must report two mistakes. One is a second program in a chapter, apart from the tools dumplogs
-// and raftexample. A demonstration should instead be a subcommand (a demo) of the first program. The other is a
+// and raftexample. It should instead be a demo that the first program plays. The other is a
 // package that implements etcd, such as wal, and imports teaching code outside its tests.
 func TestTheLayoutCheckCanFail(t *testing.T) {
 	require.Equal(t, []string{

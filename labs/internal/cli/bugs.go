@@ -106,7 +106,7 @@ func tail(text string, lines int) string {
 func indent(text string) string { return "  | " + strings.ReplaceAll(text, "\n", "\n  | ") }
 
 // runWithout implements the "without" command, which shows what a rule is for. It plants a bug that
-// removes the rule, and shows how the output of the bug's demo program changes. If there are arguments
+// removes the rule, and shows how the output of the bug's demo changes. If there are arguments
 // after the bug's ID, runWithout passes them to `go run` instead of running that demo.
 func runWithout(ctx context.Context, p *program, args []string) error {
 	flags := p.flags("without")
@@ -153,7 +153,7 @@ func (p *program) listShown(all []bugs.Bug) {
 	}
 }
 
-// without shows how a bug changes the source code, and then how the bug changes the output of its demo program.
+// without shows how a bug changes the source code, and then how the bug changes the output of its demo.
 func (p *program) without(ctx context.Context, clone string, b bugs.Bug) error {
 	p.show(b.Path())
 	p.changes(b.Change())

@@ -12,7 +12,7 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// demos maps each lab to a demo program that exercises the lab's functions, written as the arguments
+// demos maps each lab to a demo that exercises the lab's functions, written as the arguments
 // to `go run`. Lab 9A has no entry, because only its tests start a cluster.
 //
 // The demos are chosen here because the ones in a lab's reading material are often unsuitable. They may
@@ -39,7 +39,7 @@ var demos = map[string]string{
 	"8B": "./ch08-client lock",
 }
 
-// runRun implements the run command, which runs the lab's demo program on the student's code. Like the
+// runRun implements the run command, which runs the lab's demo on the student's code. Like the
 // check command, it exits with status 0 even if that code fails.
 func runRun(ctx context.Context, p *program) error {
 	l, state, err := p.workspace()

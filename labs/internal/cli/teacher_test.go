@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Every lab except 9A must have a demo, which is the program that `labs run` runs on a student's code. In both
+// Every lab except 9A must have a demo, which `labs run` plays on a student's code. In both
 // languages, the file ANSWERS must also have two lists of answers for each lab. Each list must be numbered like the
 // questions under the same heading in the lab's README.
 func TestEveryLabHasADemoAndAnswers(t *testing.T) {

@@ -50,7 +50,7 @@ type Task struct {
 	// ID is the ID of the lab followed by a suffix, for example "2A.1".
 	ID string `json:"id"`
 
-	// Walks lists the guided readings of the code to read first, such as "ch02-raft/book/2.1".
+	// Walks lists the walks to read first, such as "ch02-raft/book/2.1".
 	Walks []string `json:"walks"`
 
 	// Functions lists the functions that the student writes.

@@ -76,7 +76,7 @@ var (
 		"check":  {EN: "run the tests and explain the first failure", ZH: "執行測試，並解釋第一個失敗的測試"},
 		"hint":   {EN: "get a hint for the task; repeat for more", ZH: "給出目前任務的提示，再次執行會更詳細"},
 		"trace":  {EN: "show the failed test step by step", ZH: "顯示失敗測試的執行軌跡"},
-		"run":    {EN: "run one of the demo programs on your code", ZH: "用你的程式碼跑一個示範"},
+		"run":    {EN: "play a demo on your code", ZH: "用你的程式碼跑一個示範"},
 		"cluster": {
 			EN: "run your node as three real processes, or test them in a storm",
 			ZH: "用你的節點啟動真實的三節點叢集，或者做風暴測試",

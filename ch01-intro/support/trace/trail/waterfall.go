@@ -22,7 +22,7 @@ type Waterfall struct {
 	Response string `json:"response,omitempty"`
 }
 
-// A Box is one step in a [Waterfall] diagram. It comes either from a hop.Hook or from the demonstration that
+// A Box is one step in a [Waterfall] diagram. It comes either from a hop.Hook or from the demo that
 // draws the diagram.
 type Box struct {
 	Row    string   `json:"row"`

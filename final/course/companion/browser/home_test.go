@@ -51,7 +51,7 @@ func openFrontDoor(t *testing.T, cluster http.Handler) *tab {
 	return b
 }
 
-// The front door is the home page. It offers a short tour on a map of etcd: put a key, kill the leader, and read
+// The front door is the home page. It offers three steps on a map of etcd: put a key, kill the leader, and read
 // the key back. The subtests share one real cluster.
 func TestTheFrontDoorOfARunningCluster(t *testing.T) {
 	cluster, terminal := startCluster(t)
@@ -130,7 +130,7 @@ func TestTheFrontDoorOfARunningCluster(t *testing.T) {
 }
 
 // Real etcd does not report the path of a request. If it runs one member or all of them, the home page must say
-// that the put could not be traced, and the tour must still work.
+// that the put could not be traced, and the page must still work.
 func TestTheFrontDoorWithRealEtcd(t *testing.T) {
 	etcd, err := exec.LookPath("etcd")
 	if err != nil {

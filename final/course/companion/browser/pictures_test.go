@@ -108,7 +108,7 @@ func TestPicturesOfTheFrontDoor(t *testing.T) {
 	testenv.Long(t)
 	for _, l := range lang.All {
 		t.Run(l.String(), func(t *testing.T) {
-			t.Parallel() // the tour spends most of its time waiting
+			t.Parallel() // the page spends most of its time waiting
 			folder := "final/course/companion/pictures/" + l.String()
 			b := newTab(t, pages)
 			b.resize(1280, 720)

@@ -4,7 +4,7 @@
 // The package keeps no state. A URL's query describes a run completely, and because the simulator is deterministic,
 // the run can simply be executed again for each request. The query has these parameters:
 //
-//	demo=figure8                                 starts from one of chapter 2's demos
+//	demo=figure8                                  starts from one of chapter 2's demos
 //	engine=raft&nodes=5&prevote=1&checkquorum=1   starts a new cluster instead
 //	do=80 crash 1,95 restart 1                    the user's actions; here, node 1 crashes after 80 moves
 //	                                              and restarts after 95 (see scenario.Act)

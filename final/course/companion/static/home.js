@@ -1,7 +1,7 @@
-// This module runs the home page, which is a tour in which the reader sends a put, watches it in
-// slow motion, kills the leader, and reads the key back. The page shows a map of the cluster, on
-// which the put travels from one station, such as the log or the disk, to the next. A sentence
-// above the map says what is happening.
+// This module runs the home page, on which the reader sends a put, watches it in slow motion, kills
+// the leader, and reads the key back. The page shows a map of the cluster, on which the put travels
+// from one station, such as the log or the disk, to the next. A sentence above the map says
+// what is happening.
 //
 // This module owns the state. home-cluster.js talks to the cluster, home-map.js draws the state,
 // and motion.js animates each change.
@@ -23,7 +23,7 @@ const cluster = hasCluster ? runningCluster : await recordedCluster();
 const suggestedLine = "put greeting hello";
 
 const beginning = {
-  // sentence is the key of the sentence above the map. It also says how far the tour has come.
+  // sentence is the key of the sentence above the map. It also says how far the reader has come.
   sentence: "invite",
   // write is the put that the map shows, and station is how far that put has traveled.
   write: null,

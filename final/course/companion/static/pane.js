@@ -2,8 +2,8 @@
 // playback controls. It draws them from the state in player.js.
 //
 // The picture shows one step of a run. A run is either a simulation of Raft (see raftpane.js) or a
-// recorded example, called a demo. The steps of such a recording are called frames, and one of the
-// modules in drawings/ draws them. A cue is a link in the page's text that selects a step.
+// recorded demo. The steps of such a recording are called frames, and one of the modules in
+// drawings/ draws them. A cue is a link in the page's text that selects a step.
 
 import { html } from "./vendor/preact-htm.js";
 import { Icon, Sized, classes } from "./draw.js";

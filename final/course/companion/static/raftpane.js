@@ -2,8 +2,8 @@
 // choice of demo, the legend, and the time strip, which is a chart of the whole run. Each takes
 // the props of the component Pane. The picture is in raftstage.js.
 //
-// A demo is a run that follows a prepared script. An act is a command that the reader adds to a
-// run, such as crashing a node. A cue is a link in the page's text that selects a step of a demo.
+// An act is a command that the reader adds to a run, such as crashing a node. A cue is a link in
+// the page's text that selects a step of a demo.
 
 import { html } from "./vendor/preact-htm.js";
 import { Cross, Icon, Sized, classes, pointerIn, range, unique } from "./draw.js";

@@ -36,8 +36,8 @@ export async function respond(address, parameters) {
   }
   if (address !== top + "run.json") return fetchFile(address, "file");
 
-  // A demo is a prepared example, and the parameter "do" holds the reader's changes to it. A demo
-  // without changes may have been recorded in advance.
+  // The parameter "do" holds the reader's changes to a demo. A demo without changes may have been
+  // recorded in advance.
   const demo = parameters.get("demo") ?? "";
   if (/^[\w/-]+$/.test(demo) && !parameters.has("do")) {
     const response = await fetchFile(`${top}runs/${demo}.json`, "recording");

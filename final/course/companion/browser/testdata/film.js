@@ -1,4 +1,4 @@
-// film clicks through the demonstration on the site's home page, and returns a recording of it as
+// film clicks through the site's home page, and returns a recording of it as
 // the text of an animated SVG file. A site such as GitHub runs no scripts in a picture, so the
 // motions of motion.js are translated into CSS animations. The argument is the function in
 // still.js, which converts a picture into the text of an SVG file.
