@@ -123,24 +123,57 @@ func New(o Options) http.Handler {
 		comments:  sync.OnceValue(func() walk.Comments { return walk.ReadComments(o.Project) }),
 		etcd:      etcdSource{project: o.Project},
 	}
-
-	mux := http.NewServeMux()
-	first := "/" + o.Language.String() + "/"
-	if o.Cluster != nil {
-		mux.Handle("/members/", o.Cluster)
-	} else if o.Drill != nil {
-		first += "live"
-	} else if o.File != nil {
-		first += "playground?demo=" + fileDemo
+	for _, l := range lang.All {
+		c.templates[l] = parseTemplates(l)
+		c.books[l] = sync.OnceValue(func() *book { return readBook(o.Project, l) })
 	}
-	mux.Handle("GET /{$}", http.RedirectHandler(first, http.StatusFound))
+	return guard(c.newMux(), o.Host)
+}
+
+// newMux routes all requests. Each page is served once under the prefix of each language.
+func (c *companion) newMux() *http.ServeMux {
+	mux := http.NewServeMux()
+	mux.Handle("GET /{$}", http.RedirectHandler(c.firstPage(), http.StatusFound))
 	mux.HandleFunc("GET /game", func(w http.ResponseWriter, r *http.Request) {
-		http.Redirect(w, r, "/"+o.Language.String()+r.URL.RequestURI(), http.StatusFound)
+		http.Redirect(w, r, "/"+c.Language.String()+r.URL.RequestURI(), http.StatusFound)
 	})
 	mux.Handle("GET /static/", http.FileServerFS(embedded))
 	mux.HandleFunc("GET /static/wasm/{file}", c.serveCompiled)
 	mux.HandleFunc("POST /compile", c.serveCompile)
+	if c.Cluster != nil {
+		mux.Handle("/members/", c.Cluster)
+	}
+	if c.ShowEtcd {
+		mux.HandleFunc("POST /download", c.serveDownload)
+	}
 
+	for pattern, serve := range c.pageRoutes() {
+		for _, l := range lang.All {
+			mux.HandleFunc("GET /"+l.String()+"/"+pattern, func(w http.ResponseWriter, r *http.Request) {
+				serve(c.newPage(w, r, l))
+			})
+		}
+	}
+	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) { c.newPage(w, r, c.Language).notFound() })
+	return mux
+}
+
+// firstPage returns the address to which the browser is sent first.
+func (c *companion) firstPage() string {
+	home := "/" + c.Language.String() + "/"
+	switch {
+	case c.Cluster != nil:
+		return home
+	case c.Drill != nil:
+		return home + "live"
+	case c.File != nil:
+		return home + "playground?demo=" + fileDemo
+	}
+	return home
+}
+
+// pageRoutes returns the function that serves each page, by the pattern that follows the language prefix.
+func (c *companion) pageRoutes() map[string]func(*page) {
 	routes := map[string]func(*page){
 		"{$}":              c.home,
 		"playground":       c.playground,
@@ -152,29 +185,18 @@ func New(o Options) http.Handler {
 		"run.json":         c.serveRun,
 		"{path...}":        c.file,
 	}
-	if o.ShowEtcd {
-		mux.HandleFunc("POST /download", c.serveDownload)
+	if c.ShowEtcd {
 		routes["etcd/{path...}"] = c.etcdFile
 		routes["lines/{event}"] = c.functionsThatRan
 		routes["lines.json"] = c.serveLines
 	}
-	if o.Drill != nil {
+	if c.Drill != nil {
 		routes["live"] = c.drill
 	}
-	if o.Site {
+	if c.Site {
 		routes["code"] = func(p *page) { p.render(http.StatusOK, "code") }
 	}
-	for _, l := range lang.All {
-		c.templates[l] = parseTemplates(l)
-		c.books[l] = sync.OnceValue(func() *book { return readBook(o.Project, l) })
-		for pattern, serve := range routes {
-			mux.HandleFunc("GET /"+l.String()+"/"+pattern, func(w http.ResponseWriter, r *http.Request) {
-				serve(c.newPage(w, r, l))
-			})
-		}
-	}
-	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) { c.newPage(w, r, o.Language).notFound() })
-	return guard(mux, o.Host)
+	return routes
 }
 
 func parseTemplates(l lang.Language) *template.Template {
