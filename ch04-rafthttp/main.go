@@ -1,13 +1,12 @@
-// This program runs the demos of chapter 4, which covers how members send raft messages over HTTP. Each
-// demo is called a scene, and the tour plays several of them with a narration.
+// This program plays the demos of chapter 4, which covers how members send raft messages over HTTP.
 //
-//	go run ./ch04-rafthttp         play the tour
-//	go run ./ch04-rafthttp list    list the scenes
+//	go run ./ch04-rafthttp         # play a few demos with narration
+//	go run ./ch04-rafthttp list    # list all demos
 package main
 
 import (
-	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch01-intro/support/play"
 	"insideetcd/ch04-rafthttp/demo"
 )
 
-func main() { scene.Main(demo.Tour, demo.Scenes...) }
+func main() { play.Main(demo.Overview, demo.All...) }

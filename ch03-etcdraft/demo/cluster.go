@@ -6,13 +6,13 @@ import (
 	"sync/atomic"
 	"time"
 
-	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch01-intro/support/play"
 	"insideetcd/ch03-etcdraft/raftexample"
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// A cluster is a set of raftexample servers connected by an in-memory network, for the scenes of book §3.3.
-// The servers' clocks never tick during a scene, so elections and timeouts happen only if the scene causes them.
+// A cluster is a set of raftexample servers connected by an in-memory network, for the demos of book §3.3.
+// The servers' clocks never tick during a demo, so elections and timeouts happen only if the demo causes them.
 type cluster struct {
 	members     map[uint64]*raftexample.Server
 	queues      map[uint64]chan pb.Message // each member's incoming messages
@@ -41,7 +41,7 @@ func startCluster(configs ...raftexample.Config) *cluster {
 		config.Tick = time.Hour
 		config.Logger = slog.New(slog.DiscardHandler)
 		config.Transport = &transport{cluster: c, id: config.ID, stop: make(chan struct{})}
-		c.members[config.ID] = scene.Get(raftexample.Start(config))
+		c.members[config.ID] = play.Get(raftexample.Start(config))
 	}
 	return c
 }
@@ -64,17 +64,17 @@ func (c *cluster) elect() *raftexample.Server {
 }
 
 // catchUp waits until member id has applied as many entries as the other member. A correct read does not
-// need this wait, but waiting keeps a scene's output repeatable when a bug has been planted in the read path.
+// need this wait, but waiting keeps a demo's output repeatable when a bug has been planted in the read path.
 func (c *cluster) catchUp(id, other uint64) {
 	for statusOf(c.members[id]).Applied < statusOf(c.members[other]).Applied {
 		time.Sleep(time.Millisecond)
 	}
 }
 
-// statusOf returns a member's status. A member cannot respond while it is handling a Ready, so scenes also
+// statusOf returns a member's status. A member cannot respond while it is handling a Ready, so demos also
 // call statusOf to wait until the current Ready has been handled.
 func statusOf(member *raftexample.Server) raftexample.Status {
-	return scene.Get(member.Status(background))
+	return play.Get(member.Status(background))
 }
 
 func (c *cluster) stop() {

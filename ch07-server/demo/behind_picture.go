@@ -2,15 +2,15 @@ package demo
 
 import (
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch01-intro/support/play"
 )
 
 // lagOf returns which entries the leader has in memory, and how far a follower has come.
 func lagOf(leader, follower *member) facts {
 	log := leader.RaftStorage()
 	return facts{
-		"first":    scene.Get(log.FirstIndex()),
-		"snapshot": scene.Get(log.Snapshot()).Metadata.Index,
+		"first":    play.Get(log.FirstIndex()),
+		"snapshot": play.Get(log.Snapshot()).Metadata.Index,
 		"leader":   leader.AppliedIndex(),
 		"follower": follower.AppliedIndex(),
 	}
