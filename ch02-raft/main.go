@@ -1,12 +1,12 @@
-// This program runs the demonstrations for chapter 2, which covers Raft as the paper describes it.
+// This program plays the demos of chapter 2, which covers Raft as the paper describes it.
 //
-//	go run ./ch02-raft         # take the tour
-//	go run ./ch02-raft list    # list the scenes
+//	go run ./ch02-raft         # play a few demos with narration
+//	go run ./ch02-raft list    # list all demos
 package main
 
 import (
-	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch01-intro/support/play"
 	"insideetcd/ch02-raft/demo"
 )
 
-func main() { scene.Main(demo.Tour, demo.Scenes...) }
+func main() { play.Main(demo.Overview, demo.All...) }

@@ -71,14 +71,14 @@ func read(name string) ([]trace.Event, error) {
 	return events, nil
 }
 
-// printRecording prints the steps of a scene as JSON, which the web pages in final/course/companion can
+// printRecording prints the steps of a demo as JSON, which the web pages in final/course/companion can
 // animate. This is useful for watching the effect of a deliberately planted bug:
 //
 //	go run ./labs without ch02-vote-not-persisted ./ch02-raft record figure8 > steps.json
 //	go run ./final/cmd/companion -open steps.json
 func printRecording(args []string) (status int) {
 	var steps record.Recording
-	s, err := scenario.SceneNamed(strings.Join(args, " "))
+	s, err := scenario.DemoNamed(strings.Join(args, " "))
 	if err == nil {
 		steps, err = s.Record(paperengine.Engine{})
 	}

@@ -6,7 +6,7 @@ import (
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch01-intro/support/play"
 	"insideetcd/ch06-storage/mvcc"
 	"insideetcd/ch07-server/apply"
 )
@@ -24,7 +24,7 @@ type caption struct {
 	Expect facts
 }
 
-// A film draws the picture of a scene, with one frame after each request. The frames are named
+// A film draws the picture of a demo, with one frame after each request. The frames are named
 // "request 1", "request 2" and so on.
 type film struct {
 	story    lang.Story
@@ -72,7 +72,7 @@ func (f *film) next(result string) {
 func keysAt(store mvcc.KV, revision int64) []facts {
 	everything := &pb.RangeRequest{Key: []byte{0}, RangeEnd: []byte{0}, Revision: revision}
 	keys := []facts{}
-	for _, kv := range scene.Get(apply.Range(store, everything)).Kvs {
+	for _, kv := range play.Get(apply.Range(store, everything)).Kvs {
 		keys = append(keys, facts{
 			"name":     string(kv.Key()),
 			"value":    string(kv.Value()),

@@ -10,16 +10,16 @@ import (
 	"insideetcd/ch02-raft/sim/record"
 )
 
-// An Act is a command that the user inserts into an animated scene, for example to crash a server. The
+// An Act is a command that the user inserts into an animated demo, for example to crash a server. The
 // command is executed when the number of moves so far (ticks, deliveries and other small changes)
-// reaches After. The rest of the scene's own commands are then skipped.
+// reaches After. The rest of the demo's own commands are then skipped.
 type Act struct {
 	After   int
 	Command string
 }
 
 // These constants limit the size of a recording. The limits are needed because users can add their own
-// commands to a scene (see [Act]), and those commands are untrusted input.
+// commands to a demo (see [Act]), and those commands are untrusted input.
 const (
 	maxActs     = 100
 	maxCommand  = 60  // in bytes
@@ -28,7 +28,7 @@ const (
 	// maxMoves is where a run ends if all of its moves are recorded. It limits the size of the result.
 	maxMoves = 4000
 
-	// maxAge is where a run ends if only its last moves are recorded (see [Scene.RecordUntil]). It
+	// maxAge is where a run ends if only its last moves are recorded (see [Demo.RecordUntil]). It
 	// limits the time spent replaying the earlier moves, which a browser does after every click. At
 	// normal speed, the playground takes about 15 minutes to get this far.
 	maxAge = 6000
@@ -43,22 +43,22 @@ const (
 // that the user has inserted (see [Act]) or because the recording has ended.
 var errEnough = errors.New("no further move is wanted")
 
-// Record plays the scene and returns a recording of every step. Each of the acts interrupts the scene
+// Record plays the demo and returns a recording of every step. Each of the acts interrupts the demo
 // with an extra command, after which the cluster keeps running on its own for a while.
-func (s Scene) Record(engine sim.Engine, acts ...Act) (record.Recording, error) {
+func (s Demo) Record(engine sim.Engine, acts ...Act) (record.Recording, error) {
 	return s.RecordUntil(engine, 0, acts...)
 }
 
 // RecordUntil is like Record, but lets the cluster run until the given move, and records only the last
 // few hundred moves. This keeps the recording of a long run small. If until is 0, it is the same as Record.
-func (s Scene) RecordUntil(engine sim.Engine, until int, acts ...Act) (record.Recording, error) {
+func (s Demo) RecordUntil(engine sim.Engine, until int, acts ...Act) (record.Recording, error) {
 	if len(acts) > maxActs {
 		return record.Recording{}, fmt.Errorf("scenario: %d acts; a run has at most %d", len(acts), maxActs)
 	}
 
 	r := &recorder{Recorder: record.NewRecorder(), player: NewPlayer(engine), acts: acts, until: min(until, maxAge)}
 	r.player.recorder = r
-	err := r.scene(s)
+	err := r.demo(s)
 	if err == nil && s.endless {
 		err = r.keepRunning()
 	}
@@ -71,7 +71,7 @@ func (s Scene) RecordUntil(engine sim.Engine, until int, acts ...Act) (record.Re
 	return r.Recording, err
 }
 
-// A recorder plays and records a scene's commands, and interrupts them to execute the commands that
+// A recorder plays and records a demo's commands, and interrupts them to execute the commands that
 // the user has added (see [Act]).
 type recorder struct {
 	*record.Recorder
@@ -81,7 +81,7 @@ type recorder struct {
 	until   int    // the move at which the recording ends, or 0 if that is not known yet
 }
 
-func (r *recorder) scene(s Scene) error {
+func (r *recorder) demo(s Demo) error {
 	for _, p := range s.Paragraphs {
 		r.Next.Paragraph = p.Number
 		if p.Comment.EN != "" {

@@ -11,7 +11,7 @@ import (
 	"unicode"
 
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch01-intro/support/play"
 	"insideetcd/final/course/walk"
 )
 
@@ -80,7 +80,7 @@ func where(top fs.FS, args []string, stdout, stderr io.Writer) int {
 		showOurs(out, same)
 		return 0
 	}
-	scene.Suggest(problems, name, known)
+	play.Suggest(problems, name, known)
 	return 1
 }
 

@@ -118,7 +118,7 @@ func neededRecordings() ([]recording, error) {
 func commandOf(cue walk.Cue) ([]string, error) {
 	command := []string{"./" + cue.Chapter, cue.Script, "-frames"}
 	if cue.Paragraph > 0 {
-		demo, err := scenario.SceneOf(cue.Script, cue.Paragraph)
+		demo, err := scenario.DemoOf(cue.Script, cue.Paragraph)
 		if err != nil {
 			return nil, err
 		}

@@ -22,32 +22,32 @@ const misfits = `(stage => $$(".stage text").filter(text => (box => /undefined|N
 		text.getBoundingClientRect()))
 	.map(text => text.textContent))($(".stage").getBoundingClientRect())`
 
-func recordedScenes(t testing.TB) []string {
-	scenes, err := fs.Glob(project, "ch0[^2]*/book/recordings/*.json")
+func recordedDemos(t testing.TB) []string {
+	demos, err := fs.Glob(project, "ch0[^2]*/book/recordings/*.json")
 	require.NoError(t, err)
-	require.NotEmpty(t, scenes)
-	for i, file := range scenes {
-		scenes[i] = strings.TrimSuffix(strings.Replace(file, "book/recordings/", "", 1), ".json")
+	require.NotEmpty(t, demos)
+	for i, file := range demos {
+		demos[i] = strings.TrimSuffix(strings.Replace(file, "book/recordings/", "", 1), ".json")
 	}
-	return scenes
+	return demos
 }
 
-func (b *tab) openScene(scene string, l lang.Language) {
-	b.open(fmt.Sprintf("/%s/ch06-storage/book/%[1]s/6.2.1c.md?step=0&scene=%s", l, scene))
+func (b *tab) openDemo(demo string, l lang.Language) {
+	b.open(fmt.Sprintf("/%s/ch06-storage/book/%[1]s/6.2.1c.md?step=0&demo=%s", l, demo))
 	b.waitFor(`$("[data-drawing]")`)
 }
 
-// The test views recorded scenes at the size of a phone and of a laptop, and checks up to 8 frames of each. No
+// The test views recorded demos at the size of a phone and of a laptop, and checks up to 8 frames of each. No
 // label may stick out of the picture, overlap another, or show a value such as NaN. Unless the full suite is
-// requested, sample picks one scene in six.
+// requested, sample picks one demo in six.
 func TestEveryDrawingFits(t *testing.T) {
 	testenv.Long(t)
 	b := newTab(t, pages)
 	judged := map[string]bool{} // the drawings whose accessibility has been checked
-	for i, scene := range sample(recordedScenes(t), 0) {
-		b.subtest(scene, func(t *testing.T) {
+	for i, demo := range sample(recordedDemos(t), 0) {
+		b.subtest(demo, func(t *testing.T) {
 			l := lang.All[i%len(lang.All)]
-			b.openScene(scene, l)
+			b.openDemo(demo, l)
 			last := eval[int](b, `+$(".transport input").max`)
 			for _, size := range [][2]int64{{390, 800}, {1280, 720}} {
 				b.resize(size[0], size[1])
@@ -81,7 +81,7 @@ func (b *tab) showFrame(step int, width int64) {
 // record. The key w then switches to the run with the planted bug, which marks a record as broken.
 func TestTheHandleDragsACompaction(t *testing.T) {
 	b := newTab(t, pages)
-	b.open("/en/ch06-storage/book/en/6.2.1d.md?scene=ch06-storage/mvcc&step=14")
+	b.open("/en/ch06-storage/book/en/6.2.1d.md?demo=ch06-storage/mvcc&step=14")
 	b.waitStep(14)
 	assert.Equal(t, 2, eval[int](b, `$$("[data-record]:has(.gone)").length`))
 
@@ -113,7 +113,7 @@ func TestAChannelIsCutAndRestored(t *testing.T) {
 	b.waitFor(`$('[data-channel="stream msgapp"] [data-fate=arrived]')`)
 }
 
-// The key p hides the text and enlarges the picture, and PageDown then moves to the next scene that the text
+// The key p hides the text and enlarges the picture, and PageDown then moves to the next demo that the text
 // refers to. The mode is part of the address, so it survives a reload. Escape ends it.
 func TestPresentationModeShowsOnlyThePicture(t *testing.T) {
 	b := newTab(t, pages)
