@@ -15,7 +15,6 @@
 package quorum
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"math"
@@ -128,39 +127,6 @@ func (c MajorityConfig) VoteResult(votes map[uint64]bool) VoteResult {
 
 // majority returns the smallest number of voters that is more than half of the set.
 func (c MajorityConfig) majority() int { return len(c)/2 + 1 }
-
-// Describe returns a bar chart of the voters' acknowledged indexes, for debugging. A voter's bar has
-// one x for every other voter that is further behind. In this example, the index of voter 3 is unknown:
-//
-//	       idx
-//	x>     100    (id=1)
-//	xx>    103    (id=2)
-//	?        0    (id=3)
-func (c MajorityConfig) Describe(l AckedIndexer) string {
-	if len(c) == 0 {
-		return "no voters"
-	}
-
-	ids := c.Slice()
-	index := func(id uint64) Index {
-		i, _ := l.AckedIndex(id)
-		return i
-	}
-	ranked := slices.Clone(ids)
-	slices.SortStableFunc(ranked, func(a, b uint64) int { return cmp.Compare(index(a), index(b)) })
-
-	var b strings.Builder
-	fmt.Fprintf(&b, "%s    idx\n", strings.Repeat(" ", len(ids)))
-	for _, id := range ids {
-		bar := "?" + strings.Repeat(" ", len(ids))
-		if _, known := l.AckedIndex(id); known {
-			behind := slices.IndexFunc(ranked, func(o uint64) bool { return index(o) == index(id) })
-			bar = strings.Repeat("x", behind) + ">" + strings.Repeat(" ", len(ids)-behind)
-		}
-		fmt.Fprintf(&b, "%s %5d    (id=%d)\n", bar, index(id), id)
-	}
-	return b.String()
-}
 
 // A JointConfig holds two sets of voters: the incoming set at index 0 and the outgoing set at index 1.
 // While the membership is changing, every decision needs a majority in each set (Raft §6). At other

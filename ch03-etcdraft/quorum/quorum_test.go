@@ -26,17 +26,10 @@ func ExampleMajorityConfig_CommittedIndex() {
 	c := voters(1, 2, 3, 4, 5)
 	h := ackedIndexes{1: 9, 2: 5, 3: 7, 5: 8}
 	fmt.Println(c, "commit", c.CommittedIndex(h))
-	fmt.Print(c.Describe(h))
 	h[4] = 9
 	fmt.Println("with voter 4 at 9:", c.CommittedIndex(h))
 	// Output:
 	// (1 2 3 4 5) commit 7
-	//          idx
-	// xxxx>      9    (id=1)
-	// x>         5    (id=2)
-	// xx>        7    (id=3)
-	// ?          0    (id=4)
-	// xxx>       8    (id=5)
 	// with voter 4 at 9: 8
 }
 
@@ -122,7 +115,6 @@ func TestCommittedIndexMatchesItsDefinition(t *testing.T) {
 func TestCommittedIndexWithoutVotersIsInfinite(t *testing.T) {
 	require.Equal(t, "∞", JointConfig{}.CommittedIndex(ackedIndexes{}).String())
 	require.Equal(t, "VoteWon VoteResult(9)", fmt.Sprint(JointConfig{}.VoteResult(nil), VoteResult(9)))
-	require.Equal(t, "no voters", MajorityConfig{}.Describe(ackedIndexes{}))
 }
 
 func TestCountingAllocatesNothing(t *testing.T) {
