@@ -213,10 +213,10 @@ func leadInTurn(t *testing.T, mix mix) {
 	streaming := func() bool { return d.ours.streaming(d.theirs[0].id) }
 	require.Eventually(t, streaming, 5*time.Second, 20*time.Millisecond, "Debian's etcd has dialed both streams")
 	require.False(t, d.ours.tr.ActiveSince(d.theirs[0].id).IsZero())
-	stream, _ := d.ours.tr.Probed(d.theirs[0].id)
+	stream := d.ours.tr.streamProber.statusOf(d.theirs[0].id)
 	if !stream.Healthy { // probes begin after four seconds
 		require.Eventually(t, func() bool {
-			stream, _ = d.ours.tr.Probed(d.theirs[0].id)
+			stream = d.ours.tr.streamProber.statusOf(d.theirs[0].id)
 			return stream.Healthy
 		}, 10*time.Second, 100*time.Millisecond)
 	}

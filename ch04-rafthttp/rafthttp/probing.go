@@ -36,8 +36,8 @@ func (probingHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_ = json.NewEncoder(w).Encode(probeResponse{OK: true, Now: time.Now()})
 }
 
-// ProbeStatus is the result of the last probe of a peer.
-type ProbeStatus struct {
+// probeStatus is the result of the last probe of a peer.
+type probeStatus struct {
 	Healthy   bool
 	RoundTrip time.Duration // the duration of the last successful probe
 	ClockSkew time.Duration // how far the peer's clock is ahead, accurate to within RoundTrip/2
@@ -70,7 +70,7 @@ type probe struct {
 	done   chan struct{}
 
 	mu     sync.Mutex
-	status ProbeStatus
+	status probeStatus
 	probed bool // whether at least one probe has finished
 	skewed bool // whether the current clock skew has already been logged
 }
@@ -102,18 +102,6 @@ func (p *prober) remove(id ids.ID) {
 	}
 }
 
-func (p *prober) status(id ids.ID) ProbeStatus {
-	p.mu.Lock()
-	probe := p.probes[id]
-	p.mu.Unlock()
-	if probe == nil {
-		return ProbeStatus{}
-	}
-	probe.mu.Lock()
-	defer probe.mu.Unlock()
-	return probe.status
-}
-
 func (p *probe) run(ctx context.Context) {
 	defer close(p.done)
 	ticker := time.NewTicker(probeInterval)
@@ -133,7 +121,7 @@ func (p *probe) run(ctx context.Context) {
 }
 
 // once sends a single probe, and measures the round-trip time and the clock skew.
-func (p *probe) once(ctx context.Context) (s ProbeStatus, err error) {
+func (p *probe) once(ctx context.Context) (s probeStatus, err error) {
 	u, ok := p.picker.pick()
 	if !ok {
 		return s, fmt.Errorf("rafthttp: peer %s has no known URL", p.id)
@@ -166,12 +154,12 @@ func (p *probe) once(ctx context.Context) (s ProbeStatus, err error) {
 	}
 
 	// Assume that the peer read its clock halfway through the round trip.
-	return ProbeStatus{Healthy: true, RoundTrip: took, ClockSkew: reply.Now.Sub(start.Add(took / 2))}, nil
+	return probeStatus{Healthy: true, RoundTrip: took, ClockSkew: reply.Now.Sub(start.Add(took / 2))}, nil
 }
 
 // record stores the result of a probe, and logs any change in the peer's health or clock skew. If the probe
 // failed, the round-trip time and clock skew of the last successful probe are kept.
-func (p *probe) record(s ProbeStatus, err error) {
+func (p *probe) record(s probeStatus, err error) {
 	p.mu.Lock()
 	before, probed := p.status, p.probed
 	if err != nil {
@@ -198,10 +186,4 @@ func (p *probe) record(s ProbeStatus, err error) {
 		p.lg.Warn("the clock of a peer is off",
 			"peer", p.id, "ahead", s.ClockSkew, "round trip", s.RoundTrip, "at most", maxClockSkew)
 	}
-}
-
-// Probed returns the results of the latest probes of a peer. Streams and the pipeline use separate
-// connections, which are probed separately because a firewall, for example, may affect only one of the two.
-func (t *Transport) Probed(id ids.ID) (stream, pipeline ProbeStatus) {
-	return t.streamProber.status(id), t.pipelineProber.status(id)
 }

@@ -129,6 +129,8 @@ type Transport struct {
 	remotes map[ids.ID]*remote
 	learned []ids.ID // the remotes that were learned from incoming requests, oldest first
 
+	// Streams and the pipeline use separate connections, which are probed separately because a firewall,
+	// for example, may affect only one of the two.
 	pipelineProber *prober
 	streamProber   *prober
 }
