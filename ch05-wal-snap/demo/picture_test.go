@@ -29,9 +29,9 @@ func statesOf[State any](t *testing.T, play func(lang.Story) error) map[string]S
 }
 
 // Two scenes damage a log at each byte, by zeroing the rest of the log or by flipping a bit. The test repeats
-// each damage, and checks that the drawn result of a restart agrees with Verify. A flipped bit may go
+// each damage, and checks that the drawn result of a restart agrees with ReadAll. A flipped bit may go
 // unnoticed only in the padding of a record.
-func TestDrawnVerdictsMatchVerifyAtEveryByte(t *testing.T) {
+func TestDrawnVerdictsMatchReadAllAtEveryByte(t *testing.T) {
 	frames, intact := statesOf[logFrame](t, playTear), threeEntries()
 	for name, f := range statesOf[logFrame](t, playFlip) {
 		frames[name] = f
@@ -45,13 +45,13 @@ func TestDrawnVerdictsMatchVerifyAtEveryByte(t *testing.T) {
 		if f.Damage == "cut" {
 			clear(damaged[f.At:])
 		}
-		err := memberOn(damaged).wal.Verify(walDir, walpb.Snapshot{})
+		_, err := readFrom(memberOn(damaged).wal.Open, walpb.Snapshot{})
 		isTorn := errors.Is(err, wal.ErrTorn)
 		require.Equal(t, err == nil, f.Restart.Verdict == starts, name)
 		require.Equal(t, isTorn, f.Restart.Verdict == repairs, name)
 
-		// The frame also draws the three conditions for a torn record. All must hold exactly when Verify finds
-		// one. If they are drawn, f.Read is the offset of the record that Verify rejects.
+		// The frame also draws the three conditions for a torn record. All must hold exactly when ReadAll finds
+		// one. If they are drawn, f.Read is the offset of the record that ReadAll rejects.
 		require.Equal(t, isTorn, f.Conditions != nil && !slices.Contains(f.Conditions, false), name)
 		if f.Conditions != nil {
 			require.ErrorContains(t, err, fmt.Sprintf("byte %d:", f.Read), name)

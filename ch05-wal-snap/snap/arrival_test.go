@@ -68,7 +68,6 @@ func lagging(t *testing.T, seed uint64) *member {
 	for i := uint64(1); i <= 5; i++ {
 		require.NoError(t, m.wal.Save(raftpb.HardState{Term: 1, Commit: i}, []raftpb.Entry{{Term: 1, Index: i}}))
 	}
-	require.NoError(t, m.wal.Sync())
 	return m
 }
 
@@ -92,7 +91,7 @@ var arrival = []struct {
 		return m.wal.SaveSnapshot(walpb.Snapshot{Index: 10, Term: 1})
 	}, reached{0, 5, 5}},
 	{"commit index saved", func(m *member) error {
-		return errors.Join(m.wal.Save(raftpb.HardState{Term: 1, Commit: 10}, nil), m.wal.Sync())
+		return m.wal.Save(raftpb.HardState{Term: 1, Commit: 10}, nil)
 	}, reached{10, 10, 10}},
 	{"held", func(m *member) (err error) { m.held, err = m.snap.HoldDB(10); return err }, reached{10, 10, 10}},
 	{"older ones released", func(m *member) error { return m.snap.ReleaseSnapDBs(10) }, reached{10, 10, 10}},

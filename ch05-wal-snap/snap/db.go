@@ -183,9 +183,6 @@ func (s *Snapshotter) HoldDB(index uint64) (*HeldDB, error) {
 	return &HeldDB{s: s, path: path, file: f}, nil
 }
 
-// Path returns the path of the file.
-func (d *HeldDB) Path() string { return d.path }
-
 // Install renames the held database to name, in the same directory, replacing the old database. No
 // process may be writing to the old database or, on Windows, even have it open. If Install succeeds,
 // the change survives a power failure. The lock is released in either case.
@@ -314,7 +311,7 @@ type Database interface {
 //
 // Invariants:
 //
-//	T1  Read returns io.EOF only if the database wrote exactly Size bytes.
+//	T1  Read returns io.EOF only if the database wrote exactly size bytes.
 //	T2  The database is closed exactly once, when copying stops for any reason.
 type DBStream struct {
 	size int64
@@ -341,9 +338,6 @@ func (s *DBStream) copy(db Database, w *io.PipeWriter) {
 	s.err = db.Close()
 	w.CloseWithError(err) // if err is nil, the reader gets io.EOF
 }
-
-// Size returns the length of the whole database in bytes.
-func (s *DBStream) Size() int64 { return s.size }
 
 // Read implements io.Reader.
 func (s *DBStream) Read(b []byte) (int, error) { return s.pipe.Read(b) }

@@ -179,7 +179,7 @@ func TestADatabaseIsRemovedOnceItIsReleased(t *testing.T) {
 	receive(t, s, 10)
 	held, err := s.HoldDB(10)
 	require.NoError(t, err)
-	require.Equal(t, filepath.Join(dir, DBFileName(10)), held.Path())
+	require.Equal(t, filepath.Join(dir, DBFileName(10)), held.path)
 	require.NoError(t, held.Close())
 	for _, other := range []string{"db", "000000000000000A.snap.db", "a.snap.db", "x.snap.db", FileName(1, 1)} {
 		require.NoError(t, os.WriteFile(filepath.Join(dir, other), nil, 0o600))

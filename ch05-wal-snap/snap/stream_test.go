@@ -43,7 +43,6 @@ func TestADatabaseIsReadAsItWasWritten(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		db := database(100_000)
 		s := NewDBStream(db)
-		require.EqualValues(t, 100_000, s.Size())
 		require.NoError(t, iotest.TestReader(s, db.content))
 
 		// Closing the stream twice must close the database only once.
@@ -61,7 +60,7 @@ func TestADatabaseIsSentToAnotherMember(t *testing.T) {
 	n, err := s.SaveDBFrom(stream, 9)
 	require.NoError(t, err)
 	require.NoError(t, stream.Close())
-	require.Equal(t, stream.Size(), n)
+	require.Equal(t, db.Size(), n)
 	path, err := s.DBFilePath(9)
 	require.NoError(t, err)
 	require.Equal(t, string(db.content), content(t, path))

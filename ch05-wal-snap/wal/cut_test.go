@@ -78,7 +78,7 @@ func TestOpeningAtASnapshotReadsOnlyLaterSegments(t *testing.T) {
 	for _, old := range []segmentName{{0, 0}, {1, 3}} {
 		require.NoError(t, os.Remove(w.path(old)))
 	}
-	w, err := Open(quiet, w.dir, walpb.Snapshot{Index: 6, Term: 1})
+	w, err := plain.Open(w.dir, walpb.Snapshot{Index: 6, Term: 1})
 	require.NoError(t, err)
 	defer w.Close()
 	require.Len(t, w.locks, 4)
@@ -129,7 +129,7 @@ func TestSegmentNameSkipsPastASnapshotFromTheLeader(t *testing.T) {
 	require.Equal(t, segmentName{1, 101}, w.tail().name)
 	require.NoError(t, w.Save(raftpb.HardState{}, []raftpb.Entry{entry(101, 3)}))
 	require.NoError(t, w.Close())
-	w, err := Open(quiet, w.dir, walpb.Snapshot{Index: 100, Term: 3})
+	w, err := plain.Open(w.dir, walpb.Snapshot{Index: 100, Term: 3})
 	require.NoError(t, err)
 	defer w.Close()
 	c, err := readAll(w)
@@ -244,6 +244,7 @@ func TestSegmentNames(t *testing.T) {
 	dir := cutLog(t).dir
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "notes.wal"), nil, 0o600))
 	require.True(t, Exist(dir))
-	require.NoError(t, Verify(quiet, dir, walpb.Snapshot{}), "a file with another name is ignored")
+	_, err = peek(dir)
+	require.NoError(t, err, "a file with another name is ignored")
 	require.False(t, Exist(t.TempDir()))
 }

@@ -207,7 +207,6 @@ func (m *matrix) refusal(d damage, err error) string {
 		latest := max(d.to, int(m.s.records[1].Offset))
 		require.LessOrEqual(t, int(damage.Offset), latest, "%v: blamed on byte %d", d, damage.Offset)
 	}
-	require.Error(t, m.where.Verify(testDir, walpb.Snapshot{}), "%v: Verify should fail too", d)
 	switch {
 	case strings.Contains(err.Error(), headMissing):
 		return refusedHead

@@ -31,7 +31,7 @@ func etcdLog(t *testing.T) (dir string, recorded []byte) {
 // must also yield two snapshots: the empty one that begins every log, and one that etcd took at index 11.
 func TestEtcdsLogIsReadEntryByEntry(t *testing.T) {
 	dir, _ := etcdLog(t)
-	w, err := Open(quiet, dir, walpb.Snapshot{})
+	w, err := plain.Open(dir, walpb.Snapshot{})
 	require.NoError(t, err)
 	c, err := readAll(w)
 	require.NoError(t, err)
@@ -48,13 +48,14 @@ func TestEtcdsLogIsReadEntryByEntry(t *testing.T) {
 	snaps, err := ValidSnapshotEntries(quiet, dir)
 	require.NoError(t, err)
 	require.Equal(t, []walpb.Snapshot{{}, {Index: 11, Term: 2}}, snaps)
-	require.NoError(t, Verify(quiet, dir, walpb.Snapshot{Index: 11, Term: 2}))
+	_, err = reopenAt(fast, dir, snaps[1])
+	require.NoError(t, err)
 }
 
 // Saving etcd's records again with this package must produce an identical file.
 func TestWriterProducesTheSameBytesAsEtcd(t *testing.T) {
 	theirs, recorded := etcdLog(t)
-	w, err := Open(quiet, theirs, walpb.Snapshot{})
+	w, err := plain.Open(theirs, walpb.Snapshot{})
 	require.NoError(t, err)
 	c, err := readAll(w)
 	require.NoError(t, err)

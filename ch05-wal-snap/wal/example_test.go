@@ -58,7 +58,7 @@ func Example() {
 	must(w.Save(raftpb.HardState{Term: 1, Vote: 1}, []raftpb.Entry{{Index: 1, Term: 1, Data: []byte("put a")}}))
 	must(w.Close())
 
-	w, err = wal.Open(nil, dir, walpb.Snapshot{}) // from the beginning
+	w, err = wal.Config{}.Open(dir, walpb.Snapshot{}) // from the beginning
 	must(err)
 	defer w.Close()
 	metadata, state, entries, err := w.ReadAll() // from here on, Save may be called again
@@ -68,13 +68,13 @@ func Example() {
 }
 
 // This example shows a complete restart after a crash has torn the last record.
-func ExampleRepair() {
+func ExampleConfig_Repair() {
 	dir, err := os.MkdirTemp("", "wal")
 	must(err)
 	defer os.RemoveAll(dir)
-	lg := slog.New(slog.DiscardHandler)
+	c := wal.Config{Logger: slog.New(slog.DiscardHandler)}
 
-	w, err := wal.Create(lg, dir, []byte("member 1"))
+	w, err := c.Create(dir, []byte("member 1"))
 	must(err)
 	must(w.Save(raftpb.HardState{Term: 1, Commit: 1}, []raftpb.Entry{{Index: 1, Term: 1, Data: []byte("put a")}}))
 	must(w.Save(raftpb.HardState{}, []raftpb.Entry{{Index: 2, Term: 1, Data: []byte("put b")}}))
@@ -82,27 +82,27 @@ func ExampleRepair() {
 
 	// Simulate the crash by cutting the last record in half.
 	var last wal.Location
-	must(wal.Scan(lg, dir, func(at wal.Location, _ walpb.Record) error {
+	must(c.Scan(dir, func(at wal.Location, _ walpb.Record) error {
 		last = at
 		return nil
 	}))
 	must(os.Truncate(last.File, last.Offset+last.Bytes/2))
 
 	// Restart from the newest valid snapshot, which here is the beginning of the log.
-	snaps, err := wal.ValidSnapshotEntries(lg, dir)
+	snaps, err := c.ValidSnapshotEntries(dir)
 	must(err)
 	start := snaps[len(snaps)-1]
 
-	w, err = wal.Open(lg, dir, start)
+	w, err = c.Open(dir, start)
 	must(err)
 	_, state, entries, err := w.ReadAll()
 	if errors.Is(err, wal.ErrTorn) {
 		fmt.Println("repairing a torn record")
 		must(w.Close())
-		_, err = wal.Repair(lg, dir)
+		_, err = c.Repair(dir)
 		must(err)
 
-		w, err = wal.Open(lg, dir, start)
+		w, err = c.Open(dir, start)
 		must(err)
 		_, state, entries, err = w.ReadAll()
 	}

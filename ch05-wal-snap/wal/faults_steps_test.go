@@ -122,7 +122,7 @@ func (s *faultRun) snapshot() error {
 
 // release releases the segments that the newest snapshot replaces, and purges them.
 func (s *faultRun) release() error {
-	if err := s.w.Sync(); err != nil {
+	if err := s.w.fail(s.w.sync()); err != nil {
 		return err
 	}
 	s.promise()

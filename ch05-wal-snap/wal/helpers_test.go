@@ -40,6 +40,9 @@ func on(disk fileutil.FS, segmentBytes int64) Config {
 	return Config{Logger: quiet, FS: disk, SegmentBytes: segmentBytes}
 }
 
+// plain uses the real file system and the default segment size.
+var plain = Config{Logger: quiet}
+
 // fast uses the real file system, but does not sync.
 var fast = on(noSyncFS{fileutil.OS}, 4096)
 
@@ -83,7 +86,11 @@ func reopen(dir string) (contents, error) {
 }
 
 func reopenOn(where Config, dir string) (contents, error) {
-	w, err := where.Open(dir, walpb.Snapshot{})
+	return reopenAt(where, dir, walpb.Snapshot{})
+}
+
+func reopenAt(where Config, dir string, snap walpb.Snapshot) (contents, error) {
+	w, err := where.Open(dir, snap)
 	if err != nil {
 		return contents{}, err
 	}

@@ -30,28 +30,9 @@ func Scan(lg *slog.Logger, dir string, visit func(Location, walpb.Record) error)
 
 // Scan is like the package-level [Scan], but uses the settings in c.
 func (c Config) Scan(dir string, visit func(Location, walpb.Record) error) error {
-	return c.scanFrom(dir, allSegments, func(d *decoder, rec walpb.Record) error {
+	return c.scanFrom(dir, func(d *decoder, rec walpb.Record) error {
 		return visit(d.location(), rec)
 	})
-}
-
-// Verify checks the log in dir from snap to the end, and returns the error that [WAL.ReadAll] would
-// return. Unlike ReadAll, Verify does not keep the log's entries in memory.
-func Verify(lg *slog.Logger, dir string, snap walpb.Snapshot) error {
-	return Config{Logger: lg}.Verify(dir, snap)
-}
-
-// Verify is like the package-level [Verify], but uses the settings in c.
-func (c Config) Verify(dir string, snap walpb.Snapshot) error {
-	needed := func(dir string, names []segmentName) ([]segmentName, error) {
-		return segmentsFrom(dir, names, snap.Index)
-	}
-	log := replay{start: snap, countOnly: true}
-	err := c.scanFrom(dir, needed, func(_ *decoder, rec walpb.Record) error { return log.record(rec) })
-	if err != nil {
-		return err
-	}
-	return log.finish()
 }
 
 // ValidSnapshotEntries returns the snapshots that a member can start from, in the order in which the
@@ -60,7 +41,7 @@ func (c Config) Verify(dir string, snap walpb.Snapshot) error {
 // contained the snapshot. A partly written last record is ignored, because it was never acknowledged.
 //
 // After such a crash, the member may receive the snapshot's entries one by one, and so commit the
-// snapshot's index after all. Even then, the snapshot is left out if [Open], starting from that
+// snapshot's index after all. Even then, the snapshot is left out if [Config.Open], starting from that
 // index, would skip the segment that holds the snapshot's record.
 func ValidSnapshotEntries(lg *slog.Logger, dir string) ([]walpb.Snapshot, error) {
 	return Config{Logger: lg}.ValidSnapshotEntries(dir)
@@ -70,7 +51,7 @@ func ValidSnapshotEntries(lg *slog.Logger, dir string) ([]walpb.Snapshot, error)
 func (c Config) ValidSnapshotEntries(dir string) ([]walpb.Snapshot, error) {
 	var snaps []walpb.Snapshot
 	var state raftpb.HardState
-	err := c.scanFrom(dir, allSegments, func(d *decoder, rec walpb.Record) error {
+	err := c.scanFrom(dir, func(d *decoder, rec walpb.Record) error {
 		switch rec.Type {
 		case SnapshotType:
 			var s walpb.Snapshot
@@ -97,27 +78,23 @@ func (d *decoder) skippedFrom(index uint64) bool {
 
 // allSegments returns the segments after the last gap in the sequence, or all of them if there is
 // no gap. Segments before a gap are unusable.
-func allSegments(dir string, names []segmentName) ([]segmentName, error) {
+func allSegments(names []segmentName) []segmentName {
 	first := len(names) - 1
 	for first > 0 && names[first-1].seq+1 == names[first].seq {
 		first--
 	}
-	return names[first:], nil
+	return names[first:]
 }
 
-// scanFrom calls visit for every record in the segments that pick selects. It takes no locks.
-func (c Config) scanFrom(dir string, pick func(string, []segmentName) ([]segmentName, error),
-	visit func(*decoder, walpb.Record) error) error {
+// scanFrom calls visit for every record in the usable segments of dir. It takes no locks.
+func (c Config) scanFrom(dir string, visit func(*decoder, walpb.Record) error) error {
 	c = c.withDefaults()
 	names, err := readWalNames(c.Logger, c.FS, dir)
 	if err != nil {
 		return err
 	}
-	if names, err = pick(dir, names); err != nil {
-		return err
-	}
 
-	sources, closers, err := openSources(c.FS, dir, names)
+	sources, closers, err := openSources(c.FS, dir, allSegments(names))
 	if err != nil {
 		return err
 	}

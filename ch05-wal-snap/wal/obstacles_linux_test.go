@@ -76,8 +76,8 @@ func TestPermissionErrorsNameThePath(t *testing.T) {
 	if !asChild(t, dir, dropPrivileges) {
 		return
 	}
-	_, opened := Open(quiet, dir, walpb.Snapshot{})
-	_, repaired := Repair(quiet, dir)
+	_, opened := plain.Open(dir, walpb.Snapshot{})
+	_, repaired := plain.Repair(dir)
 	_, read := OpenForRead(quiet, dir, walpb.Snapshot{})
 	_, created := Create(quiet, filepath.Join(filepath.Dir(dir), "other"), member)
 	for what, err := range map[string]error{

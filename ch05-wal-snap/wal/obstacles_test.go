@@ -68,9 +68,7 @@ func TestErrorsNameTheCause(t *testing.T) {
 			row.prepare(t, w.dir, segmentPaths(t, w.dir))
 			_, _, opened := start(w.dir)
 			_, peeked := peek(w.dir)
-			for how, err := range map[string]error{
-				"Open": opened, "OpenForRead": peeked, "Verify": Verify(quiet, w.dir, walpb.Snapshot{}),
-			} {
+			for how, err := range map[string]error{"Open": opened, "OpenForRead": peeked} {
 				require.Error(t, err, how)
 				require.NotErrorIs(t, err, ErrTorn, how)
 				if row.is != nil {
@@ -100,7 +98,6 @@ func otherMembersLog(t *testing.T) string {
 func TestForeignMetadataIsRefused(t *testing.T) {
 	w := newLog(t, 4096)
 	require.NoError(t, w.encoder.data(MetadataType, bytesMessage("member 1 of cluster 8")))
-	require.NoError(t, w.Sync())
 	require.NoError(t, w.Close())
 	_, _, err := start(w.dir)
 	require.ErrorIs(t, err, ErrMetadataConflict)
@@ -112,7 +109,7 @@ func TestForeignMetadataIsRefused(t *testing.T) {
 func TestAPathWithoutALogIsAnError(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "wal")
 	require.NoError(t, os.WriteFile(file, []byte("notes"), 0o600))
-	_, err := Open(quiet, file, walpb.Snapshot{})
+	_, err := plain.Open(file, walpb.Snapshot{})
 	require.ErrorContains(t, err, file)
 	made, err := Create(quiet, file, member)
 	if err == nil {
@@ -120,7 +117,7 @@ func TestAPathWithoutALogIsAnError(t *testing.T) {
 	}
 	require.ErrorContains(t, err, file, "Create should refuse to replace a regular file")
 	require.Equal(t, "notes", string(readFile(t, file)), "the file should be unchanged")
-	_, err = Open(quiet, t.TempDir(), walpb.Snapshot{})
+	_, err = plain.Open(t.TempDir(), walpb.Snapshot{})
 	require.ErrorIs(t, err, ErrFileNotFound)
 }
 

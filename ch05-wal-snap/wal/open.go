@@ -16,12 +16,7 @@ import (
 // [WAL.SaveSnapshot] or the zero Snapshot, which means the beginning of the log.
 //
 // Open locks the segments that it needs. If another process has one of them locked, the error wraps
-// [fileutil.ErrLocked] and names the file. If lg is nil, the default logger is used.
-func Open(lg *slog.Logger, dir string, snap walpb.Snapshot) (*WAL, error) {
-	return Config{Logger: lg}.Open(dir, snap)
-}
-
-// Open is like the package-level [Open], but uses the settings in c.
+// [fileutil.ErrLocked] and names the file.
 func (c Config) Open(dir string, snap walpb.Snapshot) (*WAL, error) {
 	w := c.reader(dir, snap)
 	names, err := w.selectWALFiles()
@@ -47,7 +42,7 @@ func (c Config) Open(dir string, snap walpb.Snapshot) (*WAL, error) {
 	return w, nil
 }
 
-// OpenForRead is like [Open], but the log can only be read. It takes no locks, so another process
+// OpenForRead is like [Config.Open], but the log can only be read. It takes no locks, so another process
 // may be writing the log at the same time. For that reason ReadAll treats an incomplete last record
 // as the end of the log rather than as an error.
 func OpenForRead(lg *slog.Logger, dir string, snap walpb.Snapshot) (*WAL, error) {

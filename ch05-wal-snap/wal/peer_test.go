@@ -33,7 +33,7 @@ func TestEtcdAndThisPackageLockEachOtherOut(t *testing.T) {
 		return err != nil
 	}, 20*time.Second, 20*time.Millisecond)
 	require.ErrorIs(t, err, fileutil.ErrLocked)
-	_, err = Open(quiet, dir, walpb.Snapshot{})
+	_, err = plain.Open(dir, walpb.Snapshot{})
 	require.ErrorIs(t, err, fileutil.ErrLocked, "etcd should hold the lock")
 	require.ErrorContains(t, err, lastSegment(t, dir))
 	// Wait until etcd has saved term 2, the term of its first election, so that its log is not empty.
@@ -43,7 +43,7 @@ func TestEtcdAndThisPackageLockEachOtherOut(t *testing.T) {
 	}, 20*time.Second, 20*time.Millisecond)
 	etcd.Kill()
 
-	w, err := Open(quiet, dir, walpb.Snapshot{})
+	w, err := plain.Open(dir, walpb.Snapshot{})
 	require.NoError(t, err)
 	defer w.Close()
 	c, err := readAll(w)
@@ -75,7 +75,7 @@ func TestEtcdStartsOnALogThatWeExtended(t *testing.T) {
 	}, 20*time.Second, 20*time.Millisecond)
 	etcd.Kill()
 
-	w, err := Open(quiet, dir, walpb.Snapshot{})
+	w, err := plain.Open(dir, walpb.Snapshot{})
 	require.NoError(t, err)
 	c, err := readAll(w)
 	require.NoError(t, err)

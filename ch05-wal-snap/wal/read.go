@@ -14,10 +14,10 @@ import (
 )
 
 // ReadAll reads the log to its end (book §5.1.3). It returns the metadata, the last HardState, and
-// the entries that follow the snapshot passed to [Open]. Once ReadAll has succeeded, a log opened with
+// the entries that follow the snapshot passed to [Config.Open]. Once ReadAll has succeeded, a log opened with
 // Open can be appended to.
 //
-// If the log is damaged, ReadAll returns a [*DamageError], which matches [ErrTorn] if [Repair] can
+// If the log is damaged, ReadAll returns a [*DamageError], which matches [ErrTorn] if [Config.Repair] can
 // fix the damage. If the log has no record of the snapshot, or records a different term for it, the
 // error wraps [ErrSnapshotNotFound] or [ErrSnapshotMismatch]. After an error, the log can only be
 // closed.
@@ -107,9 +107,8 @@ func scan(d *decoder, visit func(walpb.Record) error) error {
 
 // A replay reconstructs the contents of the log from its records.
 type replay struct {
-	start     walpb.Snapshot // the snapshot to start from
-	countOnly bool           // whether to count the entries instead of keeping them
-	found     bool           // whether the record of the start snapshot has been read
+	start walpb.Snapshot // the snapshot to start from
+	found bool           // whether the record of the start snapshot has been read
 
 	// baseTerm is the term of the entry that the log currently has at start.Index, or 0 if it has
 	// none. Once a HardState has committed the start snapshot, baseTerm is start.Term.
@@ -122,7 +121,6 @@ type replay struct {
 	metadata  []byte
 	state     raftpb.HardState
 	ents      []raftpb.Entry // the entries after the start snapshot
-	length    uint64         // number of those entries, even if countOnly is set
 	lastIndex uint64
 }
 
@@ -199,12 +197,9 @@ func (r *replay) entry(data []byte) error {
 // copied, because it points into the decoder's buffer.
 func (r *replay) place(e raftpb.Entry) error {
 	at := e.Index - r.start.Index - 1
-	if at > r.length {
-		return fmt.Errorf("%w: entry %d follows entry %d", ErrSliceOutOfRange, e.Index, r.start.Index+r.length)
-	}
-	r.length = at + 1
-	if r.countOnly {
-		return nil
+	length := uint64(len(r.ents))
+	if at > length {
+		return fmt.Errorf("%w: entry %d follows entry %d", ErrSliceOutOfRange, e.Index, r.start.Index+length)
 	}
 
 	e.Data = bytes.Clone(e.Data)
@@ -246,7 +241,6 @@ func (r *replay) snapshot(data []byte) error {
 // drop discards the entries collected so far.
 func (r *replay) drop() {
 	r.ents = r.ents[:0]
-	r.length = 0
 	r.replaced = false
 }
 

@@ -271,7 +271,7 @@ func TestRegression_J3_ChecksumErrorNamesFileAndOffset(t *testing.T) {
 	_, valid := ValidSnapshotEntries(quiet, w.dir)
 	_, read := reopen(w.dir)
 	for name, err := range map[string]error{
-		"Verify": Verify(quiet, w.dir, walpb.Snapshot{}), "ReadAll": read, "ValidSnapshotEntries": valid,
+		"ReadAll": read, "ValidSnapshotEntries": valid,
 		"Scan": Scan(quiet, w.dir, func(Location, walpb.Record) error { return nil }),
 	} {
 		require.ErrorIs(t, err, ErrCRCMismatch, name)

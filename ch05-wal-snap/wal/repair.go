@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"os"
 	"path/filepath"
 
@@ -12,7 +11,7 @@ import (
 	"insideetcd/ch05-wal-snap/wal/walpb"
 )
 
-// A RepairReport describes what [Repair] did. The zero value means that there was nothing to repair.
+// A RepairReport describes what [Config.Repair] did. The zero value means that there was nothing to repair.
 type RepairReport struct {
 	Repaired bool
 	File     string // path of the segment
@@ -32,11 +31,6 @@ func (r RepairReport) String() string {
 // Repair removes a torn (partly written) record, and anything after it, from the log in dir. It first
 // saves a copy of the last segment with ".broken" added to its name. If that segment has any other kind
 // of damage, Repair changes nothing and returns a [*DamageError]. The log must not be open.
-func Repair(lg *slog.Logger, dir string) (RepairReport, error) {
-	return Config{Logger: lg}.Repair(dir)
-}
-
-// Repair is like the package-level [Repair], but uses the settings in c.
 func (c Config) Repair(dir string) (RepairReport, error) {
 	c = c.withDefaults()
 	names, err := readWalNames(c.Logger, c.FS, dir)

@@ -79,7 +79,8 @@ func TestEntriesReplacedByASnapshotDoNotReturn(t *testing.T) {
 				got = append(got, e.Term)
 			}
 			require.Equal(t, row.want, got, "entries replaced by a snapshot do not return")
-			require.NoError(t, Verify(quiet, w.dir, at5))
+			_, err = reopenAt(fast, w.dir, at5)
+			require.NoError(t, err)
 		})
 	}
 }

@@ -14,7 +14,7 @@ import (
 )
 
 // A WAL is an open write-ahead log. A log returned by [Create] is ready for appending, whereas one
-// returned by [Open] must first be read with [WAL.ReadAll]. A WAL is safe for concurrent use.
+// returned by [Config.Open] must first be read with [WAL.ReadAll]. A WAL is safe for concurrent use.
 //
 // Invariants:
 //  1. When Save or SaveSnapshot has synced and returned nil, everything saved so far survives a
@@ -94,16 +94,6 @@ func (w *WAL) fail(err error) error {
 	return w.failed
 }
 
-// Sync makes all the records that have been saved so far durable.
-func (w *WAL) Sync() error {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if err := w.writable(); err != nil {
-		return err
-	}
-	return w.fail(w.sync())
-}
-
 func (w *WAL) sync() error {
 	if err := w.encoder.flush(); err != nil {
 		return err
@@ -178,8 +168,8 @@ func (w *WAL) ReleaseLockTo(index uint64) error {
 	return nil
 }
 
-// Config holds optional settings for a log. Its methods mirror the package-level functions, which
-// use the defaults for everything except the logger.
+// Config holds optional settings for a log. The zero value is ready to use. A package-level function
+// with the name of one of its methods uses the defaults for everything except the logger.
 type Config struct {
 	// Logger receives the log's messages. If nil, slog.Default() is used.
 	Logger *slog.Logger

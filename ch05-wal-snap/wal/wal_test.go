@@ -96,9 +96,9 @@ func TestCreateRefusesToOverwrite(t *testing.T) {
 }
 
 func TestOpenNamesWhatIsMissing(t *testing.T) {
-	_, err := Open(quiet, t.TempDir(), walpb.Snapshot{})
+	_, err := plain.Open(t.TempDir(), walpb.Snapshot{})
 	require.ErrorIs(t, err, ErrFileNotFound)
-	_, err = Open(quiet, filepath.Join(t.TempDir(), "none"), walpb.Snapshot{})
+	_, err = plain.Open(filepath.Join(t.TempDir(), "none"), walpb.Snapshot{})
 	require.ErrorIs(t, err, os.ErrNotExist)
 
 	w := cutLog(t)
@@ -106,13 +106,13 @@ func TestOpenNamesWhatIsMissing(t *testing.T) {
 	names, err := readWalNames(w.lg, w.disk, w.dir)
 	require.NoError(t, err)
 	require.NoError(t, os.Remove(w.path(names[2])))
-	_, err = Open(quiet, w.dir, walpb.Snapshot{})
+	_, err = plain.Open(w.dir, walpb.Snapshot{})
 	require.ErrorIs(t, err, ErrFileNotFound)
 	require.ErrorContains(t, err, fmt.Sprintf("%s is followed by %s", names[1], names[3]))
 
 	// Reading from the empty snapshot starts at index 0, which was in the first segment.
 	require.NoError(t, os.Remove(w.path(names[0])))
-	_, err = Open(quiet, w.dir, walpb.Snapshot{})
+	_, err = plain.Open(w.dir, walpb.Snapshot{})
 	require.ErrorContains(t, err, "index 0 is needed")
 }
 
@@ -124,7 +124,7 @@ func TestALogIsReadOnceAndBeforeWriting(t *testing.T) {
 	require.ErrorIs(t, w.Save(state(1, 1, 1), nil), ErrClosed)
 	require.NoError(t, w.Close(), "closing twice should succeed")
 
-	w, err = Open(quiet, w.dir, walpb.Snapshot{})
+	w, err = plain.Open(w.dir, walpb.Snapshot{})
 	require.NoError(t, err)
 	defer w.Close()
 	require.ErrorIs(t, w.Save(state(1, 1, 1), nil), ErrNotWritable)
@@ -164,10 +164,10 @@ func TestReaderNeedsNoLockAndCannotWrite(t *testing.T) {
 
 func TestAnOpenLogIsLocked(t *testing.T) {
 	w := newLog(t, 4096)
-	_, err := Open(quiet, w.dir, walpb.Snapshot{})
+	_, err := plain.Open(w.dir, walpb.Snapshot{})
 	require.ErrorIs(t, err, fileutil.ErrLocked)
 	require.ErrorContains(t, err, w.path(segmentName{}))
-	_, err = Repair(quiet, w.dir)
+	_, err = plain.Repair(w.dir)
 	require.ErrorIs(t, err, fileutil.ErrLocked)
 }
 
@@ -179,7 +179,7 @@ func TestOpenWaitsForALockHeldByAChildProcess(t *testing.T) {
 	held, err := fileutil.TryLockFile(w.path(segmentName{}), os.O_RDWR, 0)
 	require.NoError(t, err)
 	time.AfterFunc(20*time.Millisecond, func() { held.Close() })
-	again, err := Open(quiet, w.dir, walpb.Snapshot{})
+	again, err := plain.Open(w.dir, walpb.Snapshot{})
 	require.NoError(t, err, "Open should wait for a lock that is about to be released")
 	require.NoError(t, again.Close())
 }
@@ -203,7 +203,8 @@ func TestAnUncommittedSnapshotIsNotOfferedOnceTheLogHasPassedIt(t *testing.T) {
 	offered, err := ValidSnapshotEntries(quiet, w.dir)
 	require.NoError(t, err)
 	for _, s := range offered {
-		require.NoError(t, Verify(quiet, w.dir, s), "a start cannot use a snapshot that was never valid and that the log has passed")
+		_, err := reopenAt(fast, w.dir, s)
+		require.NoError(t, err, "a start cannot use a snapshot that was never valid and that the log has passed")
 	}
 	require.Equal(t, []walpb.Snapshot{{}}, offered)
 }
@@ -248,7 +249,7 @@ func TestAFailedOpenReleasesAllLocks(t *testing.T) {
 	paths := segmentPaths(t, w.dir)
 	held, err := fileutil.TryLockFile(paths[2], os.O_RDWR, 0)
 	require.NoError(t, err)
-	_, err = Open(quiet, w.dir, walpb.Snapshot{})
+	_, err = plain.Open(w.dir, walpb.Snapshot{})
 	require.ErrorIs(t, err, fileutil.ErrLocked)
 	require.ErrorContains(t, err, paths[2])
 	for _, path := range paths[:2] {
@@ -281,8 +282,7 @@ func TestReadingStartsAtARecordedSnapshot(t *testing.T) {
 		{walpb.Snapshot{Index: 2, Term: 7}, nil, ErrSnapshotMismatch},
 		{walpb.Snapshot{Index: 3, Term: 2}, nil, ErrSnapshotNotFound},
 	} {
-		require.ErrorIs(t, Verify(quiet, w.dir, row.snap), row.err)
-		r, err := Open(quiet, w.dir, row.snap)
+		r, err := plain.Open(w.dir, row.snap)
 		require.NoError(t, err)
 		c, err := readAll(r)
 		require.ErrorIs(t, err, row.err)
@@ -302,7 +302,6 @@ func TestMissingEntryIsRefused(t *testing.T) {
 	require.ErrorIs(t, err, ErrSliceOutOfRange)
 	require.ErrorContains(t, err, "entry 3 follows entry 1")
 	require.ErrorContains(t, err, w.path(segmentName{}))
-	require.ErrorIs(t, Verify(quiet, w.dir, walpb.Snapshot{}), ErrSliceOutOfRange)
 }
 
 func TestSegmentOfAnotherMemberIsRefused(t *testing.T) {
@@ -406,7 +405,6 @@ func TestAfterAFailedSyncEverySaveFails(t *testing.T) {
 			disk.fail = nil // the operating system reports success again
 			require.ErrorIs(t, w.Save(state(1, 1, 2), []raftpb.Entry{entry(3, 1)}), broken)
 			require.ErrorIs(t, w.SaveSnapshot(walpb.Snapshot{Index: 1, Term: 1}), broken)
-			require.ErrorIs(t, w.Sync(), broken)
 			require.NoError(t, w.Close())
 		})
 	}
@@ -436,7 +434,7 @@ func TestDamageSaysWhereTheFileEnds(t *testing.T) {
 		{3, "the file ends within a length field"},
 	} {
 		require.NoError(t, os.Truncate(last.File, last.Offset+row.bytes))
-		err := Verify(quiet, dir, walpb.Snapshot{})
+		_, err := reopen(dir)
 		require.ErrorIs(t, err, ErrTorn)
 		require.ErrorContains(t, err, row.says, "damage says where the file ends")
 	}

@@ -15,14 +15,10 @@ import (
 // then appends e.
 func (r *replay) place(e raftpb.Entry) error {
 	before := e.Index - r.start.Index - 1 // the number of entries that precede e
-	if before > r.length {
-		return fmt.Errorf("entry %d follows entry %d: %w", e.Index, r.start.Index+r.length, ErrSliceOutOfRange)
+	if last := r.start.Index + uint64(len(r.ents)); e.Index > last+1 {
+		return fmt.Errorf("entry %d follows entry %d: %w", e.Index, last, ErrSliceOutOfRange)
 	}
-	if !r.countOnly {
-		r.ents = r.ents[:before]
-		e.Data = bytes.Clone(e.Data)
-		r.ents = append(r.ents, e)
-	}
-	r.length = before + 1
+	e.Data = bytes.Clone(e.Data)
+	r.ents = append(r.ents[:before], e)
 	return nil
 }

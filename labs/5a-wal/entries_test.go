@@ -84,7 +84,7 @@ func TestOnlyEntriesAfterTheSnapshotAreReturned(t *testing.T) {
 // The helper snapshotted() writes the entries 1 to 5 of term 1, a snapshot at index 3, and then the entries that it
 // is given. The arguments of entries() are the first index, followed by the term of each entry.
 func TestAGapIsRefused(t *testing.T) {
-	// gap expects both ReadAll and Verify to fail with the error "entry <index> follows entry <last>".
+	// gap expects ReadAll to fail with the error "entry <index> follows entry <last>".
 	gap := func(b *testLog, from walpb.Snapshot, index, last int) {
 		t.Helper()
 		_, got, err := b.read(from)
@@ -98,12 +98,6 @@ func TestAGapIsRefused(t *testing.T) {
 			Rule:     ruleGap,
 		})
 		expect(b, ruleGap, lang.Text{EN: "entries", ZH: "讀到的條目"}, "[]", show(got))
-
-		err = b.cfg.Verify(dir, from)
-		expect(b, ruleGap, lang.Text{
-			EN: "Verify's error is ErrSliceOutOfRange",
-			ZH: "Verify傳回的錯誤是否為ErrSliceOutOfRange",
-		}, true, errors.Is(err, wal.ErrSliceOutOfRange))
 	}
 
 	b := begin(t, 1<<16)

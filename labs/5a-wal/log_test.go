@@ -196,8 +196,7 @@ func (b *testLog) put(content []byte, format explain.Words, args ...any) *testLo
 // expect fails the test with an explanation unless want and got print the same.
 var expect = explain.Expect
 
-// expectEntries reads the log from the given snapshot and checks the entries that follow it. It also checks that
-// Verify, which reads the entries without keeping them, accepts the log.
+// expectEntries reads the log from the given snapshot and checks the entries that follow it.
 func (b *testLog) expectEntries(rule string, from walpb.Snapshot, want []pb.Entry) {
 	b.T.Helper()
 	_, got, err := b.read(from)
@@ -207,7 +206,6 @@ func (b *testLog) expectEntries(rule string, from walpb.Snapshot, want []pb.Entr
 		what := explain.Sprintf(lang.Text{EN: "data of entry %s", ZH: "條目%s的資料"}, show(got[i:i+1]))
 		expect(b, rule, what, fmt.Sprintf("%q", want[i].Data), fmt.Sprintf("%q", got[i].Data))
 	}
-	expect(b, rule, "Verify", nil, b.cfg.Verify(dir, from))
 }
 
 // expectRepair checks that Repair truncates the log at offset at, and that all records before it can then be read.

@@ -9,7 +9,7 @@ package wal
 func (c Config) ValidSnapshotEntries(dir string) (valid []walpb.Snapshot, err error) {
 	var last raftpb.HardState
 	for _, wanted := range []int64{StateType, SnapshotType} {
-		err := c.scanFrom(dir, allSegments, func(d *decoder, rec walpb.Record) error {
+		err := c.scanFrom(dir, func(d *decoder, rec walpb.Record) error {
 			if rec.Type != wanted {
 				return nil
 			}

@@ -61,7 +61,7 @@ func TestWhenASegmentIsFull(t *testing.T) {
 		m := begin(t, segmentBytes)
 		m.save(state(1, 1, 0), entries(1, 1, 1)...)
 		m.save(state(1, 1, 1))
-		m.must(m.w.Sync())
+		m.must(m.w.Close())
 		return m
 	}
 

@@ -21,7 +21,7 @@ func TestEntriesComeBeforeTheState(t *testing.T) {
 	m.save(state(1, 1, 2), entries(1, 1, 2)...)
 	m.save(unchanged, entries(1, 3, 3)...)
 	m.save(state(2, 0, 2))
-	m.must(m.w.Sync())
+	m.must(m.w.Close())
 	m.expectRecords(ruleOrder, "0-0.wal",
 		"[entry 1/t1, entry 2/t1, term 1 vote 1 commit 2, entry 3/t1, term 2 vote 0 commit 2]")
 }

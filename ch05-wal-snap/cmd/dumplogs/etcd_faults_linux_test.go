@@ -117,9 +117,13 @@ func TestEtcdWritesAGapThatItCannotRead(t *testing.T) {
 		require.NoError(t, log.SaveSnapshot(w.from()))
 		require.NoError(t, log.Save(raftpb.HardState{}, []raftpb.Entry{replacedEntry(at+1, term)}))
 	})
-	require.ErrorIs(t, wal.Verify(quiet, w.walDir(), walpb.Snapshot{}), wal.ErrSliceOutOfRange)
+	log, err := wal.OpenForRead(quiet, w.walDir(), walpb.Snapshot{})
+	require.NoError(t, err)
+	_, _, _, err = log.ReadAll()
+	require.ErrorIs(t, err, wal.ErrSliceOutOfRange)
+	require.NoError(t, log.Close())
 
-	err := newEtcd(t, w.dir).Start()
+	err = newEtcd(t, w.dir).Start()
 	require.ErrorContains(t, err, "slice bounds out of range", "etcd should refuse to start because of the gap")
 }
 

@@ -245,7 +245,7 @@ func countSegments(t *testing.T, dataDir string) int {
 }
 
 func readLog(t *testing.T, dir string, from walpb.Snapshot) ([]byte, raftpb.HardState, []raftpb.Entry) {
-	w, err := wal.Open(quiet, dir, from)
+	w, err := wal.Config{Logger: quiet}.Open(dir, from)
 	require.NoError(t, err)
 	defer w.Close()
 	metadata, st, ents, err := w.ReadAll()
@@ -345,5 +345,5 @@ func TestEtcdStartsOnOurLog(t *testing.T) {
 	require.Equal(t, strconv.Itoa(cluster), all["header"].(map[string]any)["cluster_id"])
 	e.round(0)
 	e.Kill()
-	require.NoError(t, wal.Verify(quiet, filepath.Join(data, "member", "wal"), walpb.Snapshot{}))
+	readLog(t, filepath.Join(data, "member", "wal"), walpb.Snapshot{})
 }

@@ -19,7 +19,13 @@ func (s Snapshot) AppendTo(b []byte) []byte {
 	return wire.AppendBytes(wire.AppendVarint(b, 1, uint64(s.Crc)), 2, s.Data)
 }
 
-func (s *Snapshot) decode(d wire.Decoder) error {
+// Marshal returns the encoding of s. The error is always nil.
+func (s Snapshot) Marshal() ([]byte, error) { return wire.Marshal(s) }
+
+// Unmarshal decodes b into s, copying the data. After an error, the contents of s are undefined.
+func (s *Snapshot) Unmarshal(b []byte) error {
+	*s = Snapshot{}
+	d := wire.NewDecoder("snappb.Snapshot", b)
 	for d.Next() {
 		switch d.Field() {
 		case 1:
@@ -29,24 +35,4 @@ func (s *Snapshot) decode(d wire.Decoder) error {
 		}
 	}
 	return d.Err()
-}
-
-// Marshal returns the encoding of s. The error is always nil.
-func (s Snapshot) Marshal() ([]byte, error) { return wire.Marshal(s) }
-
-// MarshalTo writes the encoding to the beginning of b and returns its length. If b is too short,
-// the error wraps io.ErrShortBuffer.
-func (s Snapshot) MarshalTo(b []byte) (int, error) { return wire.MarshalTo(s, b) }
-
-// Unmarshal decodes b into s, copying the data. After an error, the contents of s are undefined.
-func (s *Snapshot) Unmarshal(b []byte) error {
-	*s = Snapshot{}
-	return s.decode(wire.NewDecoder("snappb.Snapshot", b))
-}
-
-// UnmarshalAliased is like Unmarshal, but s.Data points into b, so b must not be modified while s
-// is in use.
-func (s *Snapshot) UnmarshalAliased(b []byte) error {
-	*s = Snapshot{}
-	return s.decode(wire.NewDecoder("snappb.Snapshot", b).Aliasing())
 }

@@ -37,14 +37,6 @@ func TestRecordedFile(t *testing.T) {
 	require.EqualValues(t, 11, inner.Metadata.Index)
 }
 
-func TestUnmarshalAliasedPointsIntoTheInput(t *testing.T) {
-	b := snappb.Snapshot{Data: []byte("data")}.AppendTo(nil)
-	var s snappb.Snapshot
-	require.NoError(t, s.UnmarshalAliased(b))
-	clear(b)
-	require.Equal(t, []byte{0, 0, 0, 0}, s.Data)
-}
-
 func FuzzSnapshot(f *testing.F) {
 	wiretest.FuzzReading[snappb.Snapshot](f, wiretest.Compile(f, layout), "snapshot")
 }

@@ -52,10 +52,6 @@ func (r *Record) decode(d wire.Decoder) error {
 // Marshal returns the encoding of r. The error is always nil.
 func (r Record) Marshal() ([]byte, error) { return wire.Marshal(r) }
 
-// MarshalTo writes the encoding to the beginning of b and returns its length. If b is too short,
-// the error wraps io.ErrShortBuffer.
-func (r Record) MarshalTo(b []byte) (int, error) { return wire.MarshalTo(r, b) }
-
 // Unmarshal decodes b into r, copying the data. After an error, the contents of r are undefined.
 func (r *Record) Unmarshal(b []byte) error {
 	*r = Record{}
@@ -91,10 +87,6 @@ func (s *Snapshot) decode(d wire.Decoder) error {
 
 // Marshal returns the encoding of s. The error is always nil.
 func (s Snapshot) Marshal() ([]byte, error) { return wire.Marshal(s) }
-
-// MarshalTo writes the encoding to the beginning of b and returns its length. If b is too short,
-// the error wraps io.ErrShortBuffer.
-func (s Snapshot) MarshalTo(b []byte) (int, error) { return wire.MarshalTo(s, b) }
 
 // Unmarshal decodes b into s. After an error, the contents of s are undefined.
 func (s *Snapshot) Unmarshal(b []byte) error {

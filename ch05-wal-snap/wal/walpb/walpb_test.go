@@ -84,7 +84,6 @@ func TestReadingAndWritingAllocateNothing(t *testing.T) {
 	r := walpb.Record{Type: 2, Crc: 1 << 31, Data: make([]byte, 300)}
 	b := r.AppendTo(nil)
 	require.Zero(t, testing.AllocsPerRun(10, func() { b = r.AppendTo(b[:0]) }))
-	require.Zero(t, testing.AllocsPerRun(10, func() { _, _ = r.MarshalTo(b) }))
 	require.Zero(t, testing.AllocsPerRun(10, func() { _ = r.UnmarshalAliased(b) }))
 }
 
