@@ -33,10 +33,6 @@ func (m *Metadata) decode(d wire.Decoder) error {
 // Marshal returns the encoding of m. The error is always nil.
 func (m Metadata) Marshal() ([]byte, error) { return wire.Marshal(m) }
 
-// MarshalTo writes the encoding of m to the beginning of b, and returns the number of bytes written.
-// If b is too short, MarshalTo returns an error that wraps io.ErrShortBuffer.
-func (m Metadata) MarshalTo(b []byte) (int, error) { return wire.MarshalTo(m, b) }
-
 // Unmarshal replaces m with the message encoded in b. After an error, the contents of m are
 // unspecified.
 func (m *Metadata) Unmarshal(b []byte) error {

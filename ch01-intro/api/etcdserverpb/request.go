@@ -114,10 +114,6 @@ func (r *Request) decode(d wire.Decoder) error {
 // Marshal returns the encoding of r. The error is always nil.
 func (r Request) Marshal() ([]byte, error) { return wire.Marshal(r) }
 
-// MarshalTo writes the encoding of r to the beginning of b, and returns the number of bytes written.
-// If b is too short, MarshalTo returns an error that wraps io.ErrShortBuffer.
-func (r Request) MarshalTo(b []byte) (int, error) { return wire.MarshalTo(r, b) }
-
 // Unmarshal replaces r with the message encoded in b. After an error, the contents of r are
 // unspecified.
 func (r *Request) Unmarshal(b []byte) error {

@@ -1,9 +1,6 @@
 package wire
 
 import (
-	"fmt"
-	"io"
-
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
@@ -19,17 +16,6 @@ type Message interface {
 // match the signature that other protobuf libraries use.
 func Marshal[M Message](m M) ([]byte, error) {
 	return m.AppendTo(make([]byte, 0, m.Size())), nil
-}
-
-// MarshalTo writes the encoding of m to the beginning of b, and returns the number of bytes written.
-// If b is too short, MarshalTo leaves b unchanged and returns an error that wraps io.ErrShortBuffer.
-func MarshalTo[M Message](m M, b []byte) (int, error) {
-	n := m.Size()
-	if n > len(b) {
-		return 0, fmt.Errorf("wire: %T needs %d bytes, the buffer has %d: %w", m, n, len(b), io.ErrShortBuffer)
-	}
-	m.AppendTo(b[:0:n])
-	return n, nil
 }
 
 // appendTag appends a field's tag. It is faster than protowire.AppendTag, because the compiler can

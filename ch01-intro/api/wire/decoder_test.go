@@ -1,7 +1,6 @@
 package wire_test
 
 import (
-	"io"
 	"strings"
 	"testing"
 
@@ -123,19 +122,6 @@ func TestReadingAFieldTwicePanics(t *testing.T) {
 	require.True(t, d.Next())
 	d.Varint()
 	require.PanicsWithValue(t, "wire: parcel field 1 at offset 0 is read twice, or before Next", func() { d.Varint() })
-}
-
-// three is a message whose encoding is three bytes.
-type three struct{}
-
-func (three) Size() int                { return 3 }
-func (three) AppendTo(b []byte) []byte { return wire.AppendVarint(b, 1, 150) }
-
-func TestMarshalToDoesNotWriteIntoAShortBuffer(t *testing.T) {
-	b := []byte{9, 9}
-	_, err := wire.MarshalTo(three{}, b)
-	require.ErrorIs(t, err, io.ErrShortBuffer)
-	require.Equal(t, []byte{9, 9}, b)
 }
 
 func TestSizesAgreeWithWhatIsAppended(t *testing.T) {

@@ -108,18 +108,6 @@ func checkForms[T any, M Message[T]](t *testing.T, v T, want []byte, hint string
 	require.Equal(t, len(want), m.Size(), "Size of %s", hint)
 	require.Equal(t, append([]byte("before"), want...), m.AppendTo([]byte("before")), "AppendTo of %s", hint)
 
-	if m, ok := any(m).(interface{ MarshalTo([]byte) (int, error) }); ok {
-		buffer := append(make([]byte, len(want)), 0xee)
-		n, err := m.MarshalTo(buffer)
-		require.NoError(t, err)
-		require.Equal(t, append(want[:len(want):len(want)], 0xee), buffer, "MarshalTo of %s", hint)
-		require.Equal(t, len(want), n)
-		if len(want) > 0 {
-			_, err = m.MarshalTo(buffer[:len(want)-1])
-			require.Error(t, err, "MarshalTo in too short a buffer, of %s", hint)
-		}
-	}
-
 	var back T
 	require.NoError(t, M(&back).Unmarshal(got), hint)
 	for i := range got {
