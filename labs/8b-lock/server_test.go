@@ -43,6 +43,15 @@ type server struct {
 	requests    int     // the number of requests in the last step
 }
 
+// noRenewals stands in for a client's Lease. It sends nothing, because the store's leases do not expire.
+type noRenewals struct{ clientv3.Lease }
+
+func (noRenewals) KeepAlive(ctx context.Context, _ clientv3.LeaseID) (<-chan *clientv3.LeaseKeepAliveResponse, error) {
+	renewed := make(chan *clientv3.LeaseKeepAliveResponse)
+	context.AfterFunc(ctx, func() { close(renewed) })
+	return renewed, nil
+}
+
 // A fault decides whether and when a request is executed, and which error the client gets.
 type fault func(ctx context.Context, execute func() error) error
 
@@ -66,6 +75,7 @@ func serve(t *testing.T, test func(s *server, a, b, c *user)) {
 		s := &server{Story: explain.Begin(t), store: model.New(), client: clientv3.NewCtxClient(t.Context())}
 		s.client.KV = clientv3.NewKVFromKVClient(stub.NewKVClient(s))
 		s.client.Watcher = s
+		s.client.Lease = noRenewals{}
 		t.Cleanup(func() {
 			for _, w := range s.watches {
 				close(w.reports)

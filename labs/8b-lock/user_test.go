@@ -30,8 +30,7 @@ type user struct {
 // newUser returns a user that is named after its lease ID. For example, lease 0xa gives user a, whose key is jobs/a.
 func (s *server) newUser(lease int64) *user {
 	must(s.store.LeaseGrant(&pb.LeaseGrantRequest{ID: lease, TTL: 60}))
-	withLease := concurrency.WithLease(clientv3.LeaseID(lease))
-	session := must(concurrency.NewSession(s.client, withLease, concurrency.WithoutKeepAlive()))
+	session := must(concurrency.NewSession(s.client, concurrency.WithLease(clientv3.LeaseID(lease))))
 	return &user{
 		Mutex:   concurrency.NewMutex(session, "jobs"),
 		server:  s,

@@ -55,7 +55,7 @@ func TestACanceledLockRetriesRemovingItsKey(t *testing.T) {
 	owner, lease := concurrency.NewMutex(s.session(), "lock"), s.session().Lease()
 	require.NoError(t, owner.Lock(soon(t)))
 	caller, leave := context.WithCancel(soon(t))
-	borrowed := s.session(concurrency.WithLease(lease), concurrency.WithContext(caller), concurrency.WithoutKeepAlive())
+	borrowed := s.session(concurrency.WithLease(lease), concurrency.WithContext(caller))
 	waiting := later(func() error { return concurrency.NewMutex(borrowed, "lock").Lock(caller) })
 	requireWaiting(t, s.client(), "lock", 2)
 

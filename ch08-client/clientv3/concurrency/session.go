@@ -36,7 +36,6 @@ type sessionOptions struct {
 	ttl    int
 	lease  clientv3.LeaseID
 	ctx    context.Context
-	orphan bool
 	shared bool
 }
 
@@ -64,12 +63,6 @@ func WithContext(ctx context.Context) SessionOption {
 	return func(o *sessionOptions) { o.ctx = ctx }
 }
 
-// WithoutKeepAlive makes the session skip renewing its lease. Use it when another program renews the
-// lease.
-func WithoutKeepAlive() SessionOption {
-	return func(o *sessionOptions) { o.orphan = true }
-}
-
 // WithSharedLease makes the session use a lease that another program owns and renews, and that other
 // sessions may be using too. The Lock service works that way, with one session for each call.
 //
@@ -77,7 +70,7 @@ func WithoutKeepAlive() SessionOption {
 // acquired the same lock through another session, and a late cleanup would delete the key that both
 // sessions use (regression L9). As in etcd, a failed call may therefore leave its key in the queue.
 func WithSharedLease(id clientv3.LeaseID) SessionOption {
-	return func(o *sessionOptions) { o.lease, o.orphan, o.shared = id, true, true }
+	return func(o *sessionOptions) { o.lease, o.shared = id, true }
 }
 
 // NewSession grants a lease, unless [WithLease] supplies one, and keeps it alive in the background. The
@@ -105,7 +98,7 @@ func NewSession(client *clientv3.Client, opts ...SessionOption) (*Session, error
 		removals: map[string]*removal{},
 	}
 	s.ctx, s.stop = context.WithCancel(o.ctx)
-	if o.orphan {
+	if o.shared {
 		return s, nil
 	}
 
