@@ -3,7 +3,6 @@ package auth
 import (
 	"encoding/binary"
 	"fmt"
-	"hash/crc32"
 
 	"insideetcd/ch01-intro/api/authpb"
 	"insideetcd/ch06-storage/backend"
@@ -111,19 +110,4 @@ func encode(name string, m message) []byte {
 		panic(fmt.Sprintf("auth: cannot encode %q: %v", name, err))
 	}
 	return v
-}
-
-// Hash returns a CRC-32C checksum of the users and roles. It is the same on all members that have
-// applied the same entries.
-func (s *Store) Hash() uint32 {
-	a := s.state.Load()
-	h := crc32.New(crc32.MakeTable(crc32.Castagnoli))
-	fmt.Fprintln(h, a.enabled, a.revision, len(a.users))
-	for _, name := range sortedNames(a.users) {
-		h.Write(encode(name, a.users[name]))
-	}
-	for _, name := range sortedNames(a.roles) {
-		h.Write(encode(name, a.roles[name]))
-	}
-	return h.Sum32()
 }

@@ -128,8 +128,8 @@ func TestASnapshotHoldsTheTreeOfItsOwnIndex(t *testing.T) {
 	require.NoError(t, err)
 	saved := v2store.New("/0", "/1")
 	require.NoError(t, saved.Recovery(data))
-	require.Equal(t, other.Tree().Hash(), saved.Hash())
-	require.NotEqual(t, m.Tree().Hash(), saved.Hash())
+	require.Equal(t, summarizeTree(t, other.Tree()), summarizeTree(t, saved))
+	require.NotEqual(t, summarizeTree(t, m.Tree()), summarizeTree(t, saved))
 }
 
 // After a conf change, the machine does not know the voters until SetConfState is called. Taking a snapshot
