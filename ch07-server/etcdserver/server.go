@@ -92,15 +92,7 @@ func newEtcdServer(cfg ServerConfig, b *bootstrapped) (*EtcdServer, error) {
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 
-	heartbeats := newHeartbeats(cfg.tick())
-	sender := newMessageSender(s.Cluster().IsIDRemoved, func(ms []raftpb.Message) {
-		s.countLate(heartbeats, ms)
-		s.transport.Send(ms)
-	}, s.reportLost)
-	sender.hop = cfg.Hop
-	peerURLs := func() []string { return s.otherPeers(b.remotes) }
-	lostLog := newLostLogCheck(&s.Cfg, s.id, s.ClusterID(), b.origin, peerURLs, s.fail)
-	s.r = newRaftNode(&s.Cfg, b, sender, lostLog, &s.applied)
+	s.r = s.buildRaftNode(b)
 	s.snapshots = &snapshots{cfg: &s.Cfg, lg: s.lg, r: s.r, last: s.machine.Applied().Index}
 
 	s.callers = &callers{
@@ -139,6 +131,21 @@ func newEtcdServer(cfg ServerConfig, b *bootstrapped) (*EtcdServer, error) {
 	s.duties = newDuties(s)
 	s.applied.advance(s.machine.Applied().Index)
 	return s, nil
+}
+
+// buildRaftNode returns the member's raft node. The node sends its messages through s.transport, which does
+// not have to exist until the node runs.
+func (s *EtcdServer) buildRaftNode(b *bootstrapped) *raftNode {
+	heartbeats := newHeartbeats(s.Cfg.tick())
+	sender := newMessageSender(s.Cluster().IsIDRemoved, func(ms []raftpb.Message) {
+		s.countLate(heartbeats, ms)
+		s.transport.Send(ms)
+	}, s.reportLost)
+	sender.hop = s.Cfg.Hop
+
+	peerURLs := func() []string { return s.otherPeers(b.remotes) }
+	lostLog := newLostLogCheck(&s.Cfg, s.id, s.ClusterID(), b.origin, peerURLs, s.fail)
+	return newRaftNode(&s.Cfg, b, sender, lostLog, &s.applied)
 }
 
 // Start starts the member's goroutines and returns immediately. Use ReadyNotify to wait until the
