@@ -33,6 +33,7 @@
 // Read the files in this order:
 //
 //	etcd.go               starting and stopping a server
+//	http.go               the HTTP handlers, including the v2 API and the JSON gateway
 //	config.go             the configuration, which validate.go, urls.go and tls.go check
 //	flags.go              the etcd command's flags, bound to a Config
 //	flags_file.go         reading the same settings from a YAML file
