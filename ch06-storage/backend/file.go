@@ -19,24 +19,18 @@ import (
 type File struct {
 	path string
 	db   *bolt.DB
-	info FileInfo
+	info fileInfo
 }
 
-// FileInfo describes a database file and its newest committed state.
-type FileInfo struct {
-	Size     int64  // size of the file in bytes
-	PageSize int    // size of a page in bytes
-	Pages    uint64 // number of pages in the database; the file may be longer
-	InUse    uint64 // number of pages that are not free
-	Tx       uint64 // ID of the bbolt transaction that committed the state
-	Freelist bool   // whether the file holds a list of its free pages
+// fileInfo describes the newest committed state of a database file.
+type fileInfo struct {
+	meta  meta
+	inUse uint64 // number of pages that are not free
 
-	// FreelistErr describes any damage to the list of free pages, or is nil. Reading does not need
+	// freelistErr describes any damage to the list of free pages, or is nil. Reading does not need
 	// the list, but a damaged one must be fixed with [File.RepairFreelist] before the file is opened
 	// for writing.
-	FreelistErr error
-
-	meta meta
+	freelistErr error
 }
 
 // OpenFile opens path for reading and checks its pages. It waits up to lockTimeout for a shared
@@ -57,21 +51,18 @@ func OpenFile(path string, lockTimeout time.Duration) (*File, error) {
 	return &File{path: path, db: db, info: info}, nil
 }
 
-func checkFile(path string) (FileInfo, error) {
+func checkFile(path string) (fileInfo, error) {
 	file, err := os.Open(path)
 	if err != nil {
-		return FileInfo{}, err
+		return fileInfo{}, err
 	}
 	defer file.Close()
 	stat, err := file.Stat()
 	if err != nil {
-		return FileInfo{}, err
+		return fileInfo{}, err
 	}
 	return checkPages(file, stat.Size())
 }
-
-// Info returns a description of the file.
-func (f *File) Info() FileInfo { return f.info }
 
 // View calls fn with a transaction that sees the newest committed state.
 func (f *File) View(fn func(tx *bolt.Tx) error) error { return f.db.View(fn) }
@@ -107,10 +98,10 @@ func prepare(cfg Config) error {
 // The repair writes a new meta page that points to the same tree but to no freelist. When bbolt opens
 // such a file for writing, it rebuilds the freelist from the pages that the tree does not use.
 func (f *File) RepairFreelist(path string, lg *slog.Logger) error {
-	if f.info.FreelistErr == nil {
+	if f.info.freelistErr == nil {
 		return nil
 	}
-	lg.Warn("rebuilding the damaged list of free pages; check the disk", "path", f.path, "error", f.info.FreelistErr)
+	lg.Warn("rebuilding the damaged list of free pages; check the disk", "path", f.path, "error", f.info.freelistErr)
 
 	m := f.info.meta
 	m.freelist = noFreelist

@@ -23,34 +23,26 @@ var ErrDamaged = errors.New("the database file is damaged")
 //  5. The root bucket contains only buckets, and those contain no nested buckets.
 //
 // The freelist can be derived from the tree, so a file whose freelist is damaged still passes.
-// The damage is reported in FileInfo.FreelistErr.
+// The damage is reported in fileInfo.freelistErr.
 //
 // A flipped bit inside a value goes undetected, because bbolt has checksums only for its meta pages.
-func checkPages(file io.ReaderAt, size int64) (FileInfo, error) {
+func checkPages(file io.ReaderAt, size int64) (fileInfo, error) {
 	m, err := newestMeta(file, size)
 	if err != nil {
-		return FileInfo{}, damaged(0, err)
+		return fileInfo{}, damaged(0, err)
 	}
 	c := newChecker(file, m)
 	if err := c.tree(m.root, keyBounds{}, c.bucketOfRoot); err != nil {
-		return FileInfo{}, err
+		return fileInfo{}, err
 	}
 
-	info := FileInfo{
-		Size:     size,
-		PageSize: int(m.pageSize),
-		Pages:    m.pages,
-		InUse:    c.claimed,
-		Tx:       m.tx,
-		meta:     m,
-		Freelist: m.freelist != noFreelist,
-	}
-	if info.Freelist {
+	info := fileInfo{meta: m, inUse: c.claimed}
+	if m.freelist != noFreelist {
 		listPages, err := c.freelist(m.freelist)
 		if err != nil {
-			info.FreelistErr = fmt.Errorf("freelist on page %d: %w", m.freelist, err)
+			info.freelistErr = fmt.Errorf("freelist on page %d: %w", m.freelist, err)
 		}
-		info.InUse += listPages
+		info.inUse += listPages
 	}
 	return info, nil
 }

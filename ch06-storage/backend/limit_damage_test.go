@@ -63,14 +63,14 @@ func TestUndamagedFilesPass(t *testing.T) {
 	for _, withFreelist := range []bool{true, false} {
 		f, err := OpenFile(grown(t, withFreelist), 0)
 		require.NoError(t, err)
-		info := f.Info()
-		require.Equal(t, withFreelist, info.Freelist)
-		require.Equal(t, 1024, info.PageSize)
+		info := f.info
+		require.Equal(t, withFreelist, info.meta.freelist != noFreelist)
+		require.EqualValues(t, 1024, info.meta.pageSize)
 
 		// A new bbolt file is at transaction 1, and filling this one took three more.
-		require.EqualValues(t, 4, info.Tx)
-		require.Less(t, info.InUse, info.Pages, "deleting has left free pages")
-		require.Greater(t, info.InUse, uint64(20))
+		require.EqualValues(t, 4, info.meta.tx)
+		require.Less(t, info.inUse, info.meta.pages, "deleting has left free pages")
+		require.Greater(t, info.inUse, uint64(20))
 		require.NoError(t, f.Close())
 	}
 }
@@ -105,12 +105,12 @@ func TestALongFreelist(t *testing.T) {
 	size := int64(m.pages) * pageSize
 	info, err := checkPages(image, size)
 	require.NoError(t, err)
-	require.NoError(t, info.FreelistErr, "a long freelist is intact")
-	require.Equal(t, m.pages-free, info.InUse, "a long freelist: the pages that are not free")
+	require.NoError(t, info.freelistErr, "a long freelist is intact")
+	require.Equal(t, m.pages-free, info.inUse, "a long freelist: the pages that are not free")
 	number.PutUint64(image[3*pageSize+16:], listPages*pageSize)
 	info, err = checkPages(image, size)
 	require.NoError(t, err)
-	require.ErrorContains(t, info.FreelistErr, "do not fit")
+	require.ErrorContains(t, info.freelistErr, "do not fit")
 }
 
 // pageOf returns the first page of a kind that the newest state uses.
@@ -212,7 +212,7 @@ func TestADamagedFreelistIsRebuilt(t *testing.T) {
 
 			f, err := OpenFile(path, 0)
 			require.NoError(t, err)
-			require.ErrorContains(t, f.Info().FreelistErr, "freelist on page")
+			require.ErrorContains(t, f.info.freelistErr, "freelist on page")
 			require.NoError(t, f.Close())
 			requireUnchanged(t, path, image)
 
@@ -227,9 +227,9 @@ func TestADamagedFreelistIsRebuilt(t *testing.T) {
 
 			repaired, err := checkFile(path)
 			require.NoError(t, err)
-			require.True(t, repaired.Freelist)
-			require.NoError(t, repaired.FreelistErr)
-			require.Equal(t, intact.Pages, repaired.Pages, "the free pages are used again")
+			require.True(t, repaired.meta.freelist != noFreelist)
+			require.NoError(t, repaired.freelistErr)
+			require.Equal(t, intact.meta.pages, repaired.meta.pages, "the free pages are used again")
 		})
 	}
 }
@@ -436,7 +436,7 @@ func TestAShortFreelistIsInTheFile(t *testing.T) {
 		}
 		info, err := checkFile(b.cfg.Path)
 		require.NoError(t, err)
-		return info.Freelist
+		return info.meta.freelist != noFreelist
 	}
 	require.True(t, listed())
 	large := make([]byte, (maxFreelist+1)*os.Getpagesize())

@@ -66,9 +66,6 @@ func boundOf(iv Interval) bound {
 	return bound{key: end, open: !isBounded}
 }
 
-// Len returns the number of intervals in the tree.
-func (t *Tree[V]) Len() int { return t.size }
-
 // Get returns the value stored for iv, and reports whether there is one. Only an exact match counts.
 func (t *Tree[V]) Get(iv Interval) (value V, found bool) {
 	end := boundOf(iv)

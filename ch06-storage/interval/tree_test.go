@@ -72,19 +72,19 @@ func TestTreeFindsEquivalentIntervals(t *testing.T) {
 	var tree Tree[int]
 	tree.Set(New([]byte("a"), []byte("a\x00")), 1)
 	tree.Set(New([]byte("b"), []byte("a")), 9) // empty
-	require.Equal(t, 1, tree.Len())
+	require.Equal(t, 1, tree.size)
 	value, found := tree.Get(Point([]byte("a")))
 	require.True(t, found, "both intervals describe the same set of keys")
 	require.Equal(t, 1, value)
 	tree.Set(Point([]byte("a")), 2)
-	require.Equal(t, 1, tree.Len())
+	require.Equal(t, 1, tree.size)
 	require.Equal(t, []int{2}, tree.AppendContaining(nil, []byte("a")))
 	require.False(t, tree.Delete(New([]byte("a"), []byte("b"))), "not the same interval")
 	require.False(t, tree.Delete(Interval{}))
 	_, found = tree.Get(New([]byte("a"), []byte("b")))
 	require.False(t, found)
 	require.True(t, tree.Delete(Point([]byte("a"))))
-	require.Zero(t, tree.Len())
+	require.Zero(t, tree.size)
 }
 
 // TestTreeAgainstAList changes a tree and a list of intervals in the same way, and compares them.
@@ -127,7 +127,7 @@ func TestTreeAgainstAList(t *testing.T) {
 				require.Equal(t, was, tree.Delete(iv), "%v", iv)
 			},
 			"": func(t *rapid.T) {
-				require.Equal(t, len(list), tree.Len())
+				require.Equal(t, len(list), tree.size)
 				requireInvariants(t, tree.root)
 				require.ElementsMatch(t, slices.Collect(maps.Values(list)), tree.AppendAll(nil))
 				key := drawKey.Draw(t, "searched")

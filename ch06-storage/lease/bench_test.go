@@ -146,7 +146,7 @@ func BenchmarkLessorAssignNone(b *testing.B) {
 	forSizes(b, func(b *testing.B, n int) {
 		le := benchLessor(b, n)
 		for i := range n {
-			require.NoError(b, le.Attach(ID(i+1), []LeaseItem{{fmt.Sprint("leased", i)}}))
+			require.NoError(b, le.Assign(fmt.Append(nil, "leased", i), ID(i+1)))
 		}
 		key := []byte("a key without a lease")
 		for b.Loop() {

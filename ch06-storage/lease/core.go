@@ -51,7 +51,7 @@ func (l *lease) expired(now time.Time) bool {
 //  1. A key belongs to at most one lease: c.items[k] is l if and only if l is in c.leases and l.items
 //     contains k.
 //  2. A lease's id, ttl, remaining and items fields change only in the methods restore, grant, revoke,
-//     setRemaining, attach, detach and assign, and never in a way that depends on the time or on being
+//     setRemaining and assign, and never in a way that depends on the time or on being
 //     primary. They are therefore the same on all members that have applied the same entries. The
 //     exception is a checkpoint that a member has lost in a restart (see [initAndRecover]).
 //  3. On the primary, every lease has an expiry time and is in the offers queue for that time or a
@@ -166,36 +166,6 @@ func (c *core) seek(id ID, from []byte) (key []byte, found bool) {
 	return key, found
 }
 
-// attach attaches items to a lease, after detaching them from any previous lease.
-func (c *core) attach(id ID, items []LeaseItem) error {
-	l := c.leases[id]
-	if l == nil {
-		return ErrLeaseNotFound
-	}
-
-	for _, item := range items {
-		c.release(item)
-		l.items.ReplaceOrInsert(item)
-		c.items[item] = l
-	}
-	return nil
-}
-
-// detach removes items from a lease. It ignores items that belong to another lease.
-func (c *core) detach(id ID, items []LeaseItem) error {
-	l := c.leases[id]
-	if l == nil {
-		return ErrLeaseNotFound
-	}
-
-	for _, item := range items {
-		if c.items[item] == l {
-			c.release(item)
-		}
-	}
-	return nil
-}
-
 // assign moves a single key to the given lease. If id is NoLease, or if that lease does not exist,
 // the key ends up without a lease.
 func (c *core) assign(key []byte, id ID) error {
@@ -208,7 +178,15 @@ func (c *core) assign(key []byte, id ID) error {
 	if id == NoLease {
 		return nil
 	}
-	return c.attach(id, []LeaseItem{{string(key)}})
+	l := c.leases[id]
+	if l == nil {
+		return ErrLeaseNotFound
+	}
+
+	item := LeaseItem{string(key)}
+	l.items.ReplaceOrInsert(item)
+	c.items[item] = l
+	return nil
 }
 
 // release removes an item from its lease, if it has one.

@@ -156,20 +156,7 @@ func randomStep(rnd *rand.Rand, c *core, m *model, now time.Time) (did string, e
 	case 3, 4:
 		_, got := c.renew(id, now, false)
 		return fmt.Sprintf("renew %d", id), same(got, m.renew(id, now))
-	case 5, 6:
-		want := known()
-		if want == nil {
-			m.take(key)
-			m.leases[id].keys[key] = true
-		}
-		return fmt.Sprintf("attach %s to %d", key, id), same(c.attach(id, []LeaseItem{{key}}), want)
-	case 7:
-		want := known()
-		if want == nil {
-			delete(m.leases[id].keys, key)
-		}
-		return fmt.Sprintf("detach %s from %d", key, id), same(c.detach(id, []LeaseItem{{key}}), want)
-	case 8:
+	case 5, 6, 7, 8:
 		m.take(key)
 		want := known()
 		if id == NoLease {
@@ -225,8 +212,10 @@ func TestLeasesAreEqualOnAllMembers(t *testing.T) {
 		require.NoError(t, err)
 		_, err = c.grant(2, 10_000, now)
 		require.NoError(t, err)
-		require.NoError(t, c.attach(1, []LeaseItem{{"b"}, {"a"}}))
-		require.NoError(t, c.attach(2, []LeaseItem{{"b"}, {"c"}}))
+		require.NoError(t, c.assign([]byte("b"), 1))
+		require.NoError(t, c.assign([]byte("a"), 1))
+		require.NoError(t, c.assign([]byte("b"), 2))
+		require.NoError(t, c.assign([]byte("c"), 2))
 		_, err = c.renew(2, now, false)
 
 		// Only the leader accepts the renewal.
@@ -294,7 +283,7 @@ func TestABrokenInvariantPanics(t *testing.T) {
 	c := newCore(2)
 	l, err := c.grant(7, 10, start)
 	require.NoError(t, err)
-	require.NoError(t, c.attach(7, []LeaseItem{{"a"}}))
+	require.NoError(t, c.assign([]byte("a"), 7))
 	l.items.Delete(LeaseItem{"a"})
 	require.PanicsWithValue(t, `lease: invariant 1: key "a" and lease 7 are linked inconsistently (lease lists it: false)`,
 		func() { _ = c.assign([]byte("a"), NoLease) })

@@ -183,7 +183,7 @@ func (m *member) grant(id ID, ttl int64) {
 
 func (m *member) attach(id ID, keys ...string) {
 	for _, key := range keys {
-		require.NoError(m.t, m.Attach(id, []LeaseItem{{key}}))
+		require.NoError(m.t, m.Assign([]byte(key), id))
 	}
 }
 

@@ -54,10 +54,6 @@ type Lessor interface {
 	Revoke(id ID) error
 	// Checkpoint records how long a lease has left. A value of 0 clears the checkpoint.
 	Checkpoint(id ID, remainingTTLSeconds int64) error
-	// Attach attaches keys to a lease, after detaching them from any previous lease.
-	Attach(id ID, items []LeaseItem) error
-	// Detach removes keys from a lease. It ignores keys that belong to another lease.
-	Detach(id ID, items []LeaseItem) error
 	// Assign sets the lease of a key. The store calls Assign for every record that it writes or loads.
 	// If id is NoLease (as it is for a tombstone), or if the lease does not exist, the key ends up
 	// without a lease.
@@ -70,8 +66,6 @@ type Lessor interface {
 	// KeySeeker returns a function that searches the keys of a lease without copying all of them.
 	// If there is no such lease, the function finds nothing.
 	KeySeeker(id ID) interval.Seeker
-	// GetLease returns the lease that the item belongs to, or NoLease.
-	GetLease(item LeaseItem) ID
 	// Leases returns all leases. On the primary, they are sorted by expiry time.
 	Leases() []*Lease
 
@@ -384,18 +378,6 @@ func (s *lessor) forget(id ID) error {
 	return s.core.revoke(id)
 }
 
-func (s *lessor) Attach(id ID, items []LeaseItem) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.core.attach(id, items)
-}
-
-func (s *lessor) Detach(id ID, items []LeaseItem) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.core.detach(id, items)
-}
-
 func (s *lessor) Assign(key []byte, id ID) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -423,15 +405,6 @@ func (s *lessor) KeySeeker(id ID) interval.Seeker {
 		defer s.mu.Unlock()
 		return s.core.seek(id, from)
 	}
-}
-
-func (s *lessor) GetLease(item LeaseItem) ID {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if l := s.core.items[item]; l != nil {
-		return l.id
-	}
-	return NoLease
 }
 
 func (s *lessor) Leases() []*Lease {

@@ -39,7 +39,7 @@ func TestGrantRenewExpireRevoke(t *testing.T) {
 		require.Equal(t, &Lease{ID: 7, TTL: 10, Remaining: 10 * time.Second}, granted)
 		m.attach(7, "c", "a", "b")
 		require.Equal(t, []string{"a", "b", "c"}, m.Keys(7))
-		require.Equal(t, ID(7), m.GetLease(LeaseItem{"b"}))
+		require.Equal(t, ID(7), m.Lessor.(*lessor).core.items[LeaseItem{"b"}].id)
 
 		// The record is a protobuf message in hexadecimal, with the ID 7 and the TTL 10.
 		require.Equal(t, map[ID]string{7: "0807100a"}, m.records())
@@ -61,7 +61,7 @@ func TestGrantRenewExpireRevoke(t *testing.T) {
 		require.Empty(t, m.records())
 		require.Nil(t, m.Lookup(7))
 		require.Nil(t, m.Keys(7))
-		require.Equal(t, NoLease, m.GetLease(LeaseItem{"b"}))
+		require.Empty(t, m.Lessor.(*lessor).core.items)
 		require.ErrorIs(t, m.Revoke(7), ErrLeaseNotFound)
 	})
 }
@@ -72,21 +72,16 @@ func TestGrantRenewExpireRevoke(t *testing.T) {
 func TestUnknownLeases(t *testing.T) {
 	inBubble(t, Config{}, func(t *testing.T, m *member) {
 		m.grant(1, 10)
-		item := []LeaseItem{{"k"}}
-		require.NoError(t, m.Attach(1, item))
+		m.attach(1, "k")
 		_, err := m.Renew(context.Background(), 2)
 		require.ErrorIs(t, err, ErrLeaseNotFound)
-		require.ErrorIs(t, m.Attach(2, item), ErrLeaseNotFound)
-		require.ErrorIs(t, m.Detach(2, item), ErrLeaseNotFound)
 		require.ErrorIs(t, m.Checkpoint(2, 5), ErrLeaseNotFound)
 		m.SetRangeDeleter(func() TxnDelete { panic("a transaction for a lease that does not exist") })
 		require.ErrorIs(t, m.Revoke(2), ErrLeaseNotFound)
 		require.Equal(t, []string{"k"}, m.Keys(1), "a refused call changes nothing")
 
 		m.grant(2, 10)
-		require.NoError(t, m.Detach(2, item))
-		require.Equal(t, []string{"k"}, m.Keys(1), "detaching from 2 does not change keys of 1")
-		require.NoError(t, m.Attach(2, item))
+		m.attach(2, "k")
 		require.Empty(t, m.Keys(1), "a key belongs to one lease only")
 		require.ErrorIs(t, m.Assign([]byte("k"), 3), ErrLeaseNotFound)
 		require.Empty(t, m.Keys(2), "a key that is assigned to a missing lease should belong to no lease")
@@ -266,7 +261,7 @@ func TestRecoverReadsAnotherBackend(t *testing.T) {
 		m.attach(1, "k")
 		require.NoError(t, m.Recover(other.b, func() TxnDelete { return other.write() }))
 		require.Equal(t, []ID{5}, ids(m.Leases()))
-		require.Equal(t, NoLease, m.GetLease(LeaseItem{"k"}))
+		require.Empty(t, m.Lessor.(*lessor).core.items)
 		m.Promote(0)
 
 		// After five minutes, a checkpoint records that lease 5 has 700 of its 1,000 s left.

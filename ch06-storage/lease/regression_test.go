@@ -237,7 +237,7 @@ func TestRegression_L4_ConcurrentCalls(t *testing.T) {
 		repeat(func(i int) { _ = m.Revoke(id(i)) })
 		repeat(func(i int) { _ = m.Checkpoint(id(i), int64(i)) })
 		repeat(func(i int) { m.lockedAssign(fmt.Sprint(i%5), id(i*3)) })
-		repeat(func(i int) { _ = m.Detach(id(i), []LeaseItem{{fmt.Sprint(i % 5)}}) })
+		repeat(func(i int) { m.lockedAssign(fmt.Sprint(i%5), NoLease) })
 		repeat(func(i int) {
 			if l := m.Lookup(id(i)); l != nil {
 				l.Remaining = 0 // The result is a copy, so changing it must not be a race.

@@ -158,7 +158,7 @@ func TestAKeyChangesItsLease(t *testing.T) {
 	m.put("k", 1)
 	m.put("k", 2)
 	m.revoke(1)
-	require.Equal(t, lease.ID(2), m.lessor.GetLease(lease.LeaseItem{Key: "k"}))
+	require.Equal(t, []string{"k"}, m.lessor.Keys(2))
 	rev := m.kv.Rev()
 	m.grant(3, 50)
 	m.revoke(3)

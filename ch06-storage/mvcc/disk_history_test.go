@@ -261,7 +261,7 @@ func (h *history) Txn(t *rapid.T) {
 		case 2:
 			h.model.requireSameRange(t, txn, drawInterval.Draw(t, "interval"), 0, 0)
 		}
-		require.EqualValues(t, want.changes, txn.Changes())
+		require.Len(t, txn.(*storeTxnWrite).changes, int(want.changes))
 		require.Equal(t, want.rev(), txn.Rev())
 	}
 	if rapid.IntRange(0, 4).Draw(t, "give up") == 0 {

@@ -35,11 +35,6 @@ func (e Event) IsDelete() bool {
 // only the key and the mod revision are set.
 func (e Event) KV() mvccpb.RawKeyValue { return e.field(fieldEventKV) }
 
-// PrevKV returns the key-value as it was before the event's transaction. The result shares memory with
-// e. It is nil if the key did not exist before the transaction, if the earlier revision has been
-// compacted, or if the watcher did not set WatchOptions.PrevKV.
-func (e Event) PrevKV() mvccpb.RawKeyValue { return e.field(fieldEventPrevKV) }
-
 // Decode returns the event as a message that shares no memory with e.
 func (e Event) Decode() (*mvccpb.Event, error) {
 	event := new(mvccpb.Event)
@@ -47,18 +42,6 @@ func (e Event) Decode() (*mvccpb.Event, error) {
 		return nil, fmt.Errorf("mvcc: decode event of %d bytes: %w", len(e), err)
 	}
 	return event, nil
-}
-
-// DecodeEvents calls [Event.Decode] on each of the events.
-func DecodeEvents(events []Event) ([]*mvccpb.Event, error) {
-	decoded := make([]*mvccpb.Event, len(events))
-	for i, e := range events {
-		var err error
-		if decoded[i], err = e.Decode(); err != nil {
-			return nil, err
-		}
-	}
-	return decoded, nil
 }
 
 // field returns the contents of a length-delimited field, or nil if e does not have that field.

@@ -52,7 +52,7 @@ func requireEncodes(t require.TestingT, want *mvccpb.Event, got Event) {
 	require.Equal(t, want.Type == mvccpb.Event_DELETE, got.IsDelete())
 	require.Equal(t, want.Kv.Key, got.KV().Key())
 	require.Equal(t, want.Kv.ModRevision, got.KV().ModRevision())
-	require.Equal(t, want.PrevKv == nil, got.PrevKV() == nil)
+	require.Equal(t, want.PrevKv == nil, got.field(fieldEventPrevKV) == nil)
 	decoded, err := got.Decode()
 	require.NoError(t, err)
 	require.True(t, want.EqualVT(decoded))
@@ -74,9 +74,9 @@ func TestEventDocExample(t *testing.T) {
 // Decoding a damaged event fails, and the accessors return zero values instead of panicking. The bytes 0x12
 // 0x7f announce a key-value of 127 bytes, but only one byte follows.
 func TestDamagedEventIsRefused(t *testing.T) {
-	_, err := DecodeEvents([]Event{{0x12, 0x7f, 0}})
+	_, err := Event{0x12, 0x7f, 0}.Decode()
 	require.ErrorContains(t, err, "decode event of 3 bytes")
 	require.Nil(t, Event{0x12, 0x7f, 0}.KV())
-	require.Nil(t, Event{0xff}.PrevKV())
+	require.Nil(t, Event{0xff}.KV())
 	require.False(t, Event{}.IsDelete())
 }

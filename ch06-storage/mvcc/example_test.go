@@ -136,11 +136,15 @@ func ExampleWatchStream() {
 
 	<-stream.Chan()
 	for _, response := range stream.Take() {
-		for _, event := range response.Events {
-			if event.IsDelete() {
-				fmt.Printf("deleted %s, which was %s\n", event.KV().Key(), event.PrevKV().Value())
+		for _, encoded := range response.Events {
+			event, err := encoded.Decode()
+			if err != nil {
+				panic(err)
+			}
+			if encoded.IsDelete() {
+				fmt.Printf("deleted %s, which was %s\n", event.Kv.Key, event.PrevKv.Value)
 			} else {
-				fmt.Printf("put %s = %s\n", event.KV().Key(), event.KV().Value())
+				fmt.Printf("put %s = %s\n", event.Kv.Key, event.Kv.Value)
 			}
 		}
 	}

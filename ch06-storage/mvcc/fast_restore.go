@@ -128,8 +128,6 @@ func (x *treeIndex) merge(p treeItem, changes []restoredChange, w *blockWriter) 
 		if found {
 			history, leased = p.keys[i], p.leased
 			copied++
-		} else {
-			x.keysTotal++
 		}
 		for len(changes) > 0 && bytes.Equal(changes[0].key, key) {
 			history.append(changes[0].rev, changes[0].open)

@@ -89,9 +89,6 @@ type TxnWrite interface {
 	// revision.
 	DeleteRange(iv interval.Interval) (n, rev int64)
 
-	// Changes returns the number of keys that have been put or deleted so far.
-	Changes() int
-
 	// SetConsistentIndex sets the index of the Raft entry that the transaction applies. End writes
 	// the index atomically with the changes, and does so even if there are no changes.
 	SetConsistentIndex(index uint64)

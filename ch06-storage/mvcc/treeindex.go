@@ -26,7 +26,6 @@ import (
 type treeIndex struct {
 	mu         sync.RWMutex
 	tree       *btree.BTreeG[treeItem]
-	keysTotal  int
 	blockLimit int // maximum number of keys in a block
 }
 
@@ -74,7 +73,6 @@ func (x *treeIndex) findOrAdd(key []byte) (*block, int) {
 		return p.block, i
 	}
 
-	x.keysTotal++
 	if p.isFull(key, x.blockLimit) {
 		return x.addToFull(p.block, i, key)
 	}
@@ -176,7 +174,6 @@ func (x *treeIndex) removeIfEmpty(p treeItem, i int) {
 		return
 	}
 
-	x.keysTotal--
 	p.remove(i)
 	switch {
 	case len(p.keys) == 0 && p.from != nil:
@@ -217,12 +214,6 @@ func (x *treeIndex) generations(key []byte) [][]Revision {
 		return ki.generations()
 	}
 	return nil
-}
-
-func (x *treeIndex) len() int {
-	x.mu.RLock()
-	defer x.mu.RUnlock()
-	return x.keysTotal
 }
 
 // chunkSteps limits how much work a scan does before it releases the lock, so that a writer never

@@ -312,10 +312,18 @@ func (c *plainHistory) Check(t *rapid.T) {
 	require.Equal(t, len(everything) > 0, c.x.anyLive(at))
 }
 
+// len returns the number of keys that have a history.
+func (x *treeIndex) len() (n int) {
+	x.tree.Ascend(func(b treeItem) bool {
+		n += len(b.keys)
+		return true
+	})
+	return n
+}
+
 // requireBlocks checks the invariants of block, and that no two overlap.
 func requireBlocks(t require.TestingT, x *treeIndex) {
 	var before []byte
-	total := 0
 	x.tree.Ascend(func(b treeItem) bool {
 		require.True(t, len(b.keys) > 0 || b.from == nil, "an empty block at %q (invariant 1 of block)", b.from)
 		require.True(t, before == nil || bytes.Compare(before, b.from) < 0, "%q is before its place", before)
@@ -338,10 +346,8 @@ func requireBlocks(t require.TestingT, x *treeIndex) {
 			}
 		}
 		require.Equal(t, live, b.live, "invariant 2 of block")
-		total += len(b.keys)
 		return true
 	})
-	require.Equal(t, total, x.len(), "every key is found")
 }
 
 // TestIndexAgreesWithAPlainHistory runs random transactions, undos, compactions and restarts. It uses

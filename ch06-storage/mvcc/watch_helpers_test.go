@@ -199,8 +199,12 @@ func (a *receivers) over(id WatchID) {
 func (a *receivers) take() []mvcctest.Response {
 	before := len(a.taken)
 	for _, r := range a.Take() {
-		events, err := DecodeEvents(r.Events)
-		require.NoError(a.s.t, err)
+		events := make([]*mvccpb.Event, len(r.Events))
+		for i, e := range r.Events {
+			var err error
+			events[i], err = e.Decode()
+			require.NoError(a.s.t, err)
+		}
 		a.taken = append(a.taken, mvcctest.Response{
 			WatchID: int64(r.WatchID), Revision: r.Revision, CompactRevision: r.CompactRevision, Events: events,
 		})

@@ -457,8 +457,10 @@ func TestWatchersShareTheBytesOfAnEvent(t *testing.T) {
 		slices.SortFunc(got, func(a, b WatchResponse) int { return int(a.WatchID - b.WatchID) })
 		require.Same(t, &got[0].Events[0][0], &got[2].Events[0][0])
 		require.Same(t, &got[1].Events[0][0], &got[3].Events[0][0])
-		require.Nil(t, got[0].Events[0].PrevKV())
-		require.Equal(t, "1", string(got[1].Events[0].PrevKV().Value()))
+		require.Nil(t, got[0].Events[0].field(fieldEventPrevKV))
+		event, err := got[1].Events[0].Decode()
+		require.NoError(t, err)
+		require.Equal(t, "1", string(event.PrevKv.GetValue()))
 	}
 	res, err := s.Range(interval.Point([]byte("k")), RangeOptions{})
 	require.NoError(t, err)

@@ -454,7 +454,7 @@ func TestWatcherGroupAgreesWithAList(t *testing.T) {
 			g.delete(w)
 		}
 		require.Empty(t, g.keyWatchers)
-		require.Zero(t, g.ranges.Len())
+		require.Empty(t, g.ranges.AppendAll(nil))
 	})
 }
 

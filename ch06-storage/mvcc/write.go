@@ -59,8 +59,6 @@ func (t *storeTxnWrite) Rev() int64 {
 	return t.beginRev
 }
 
-func (t *storeTxnWrite) Changes() int { return len(t.changes) }
-
 func (t *storeTxnWrite) SetConsistentIndex(index uint64) { t.consistentIndex = index }
 
 func (t *storeTxnWrite) Range(iv interval.Interval, ro RangeOptions) (RangeResult, error) {

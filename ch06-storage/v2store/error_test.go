@@ -35,30 +35,3 @@ func TestAnErrorEncodesAsItsResponse(t *testing.T) {
 	require.True(t, IsKeyNotFound(wrapped))
 	require.False(t, IsKeyNotFound(fmt.Errorf("other")))
 }
-
-// Clone makes a deep copy of an event, so that the HTTP layer can remove the namespace from its keys. The
-// second half changes the clone of a refresh event, which must not affect the original in the history.
-func TestACloneOfAnEventIsACopy(t *testing.T) {
-	s := New("/1")
-	_, err := s.Set("/1/d/a", false, "v", until(5))
-	require.NoError(t, err)
-	_, err = s.Set("/1/d/a", false, "", TTLOptionSet{ExpireTime: at(9), Refresh: true})
-	require.NoError(t, err)
-	for _, recursive := range []bool{false, true} {
-		e, err := s.Get("/1", recursive)
-		require.NoError(t, err)
-		before := outcome(e, nil)
-		require.Equal(t, before, outcome(e.Clone(), nil))
-		withoutNamespace(e.Clone().Node)
-		require.Equal(t, before, outcome(e, nil))
-	}
-
-	// The second event in the history is the refresh. It kept the value "v", and replaced the expiry time at(5).
-	e := s.(*store).WatcherHub.EventHistory.Queue.at(1)
-	require.True(t, e.Refresh)
-	c := e.Clone()
-	require.False(t, c.Refresh, "responses do not include the refresh flag")
-	*c.Node.Value, *c.PrevNode.Expiration = "changed", at(0)
-	require.Equal(t, "v", *e.Node.Value)
-	require.Equal(t, at(5), *e.PrevNode.Expiration)
-}

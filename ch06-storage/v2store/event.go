@@ -80,35 +80,3 @@ func (e *Event) concerns(nodePath string, recursive bool) bool {
 	removed := e.Action == Delete || e.Action == Expire
 	return removed && e.PrevNode != nil && e.PrevNode.Dir && isBelow(nodePath, key)
 }
-
-// Clone returns a deep copy of the event. It leaves Refresh unset, because that is not part of a
-// response.
-func (e *Event) Clone() *Event {
-	return &Event{
-		Action:    e.Action,
-		Node:      e.Node.Clone(),
-		PrevNode:  e.PrevNode.Clone(),
-		EtcdIndex: e.EtcdIndex,
-	}
-}
-
-// Clone returns a deep copy of n, or nil if n is nil.
-func (n *NodeExtern) Clone() *NodeExtern {
-	if n == nil {
-		return nil
-	}
-	c := *n
-	if n.Value != nil {
-		value := *n.Value
-		c.Value = &value
-	}
-	if n.Expiration != nil {
-		expiration := *n.Expiration
-		c.Expiration = &expiration
-	}
-	c.Nodes = nil
-	for _, child := range n.Nodes {
-		c.Nodes = append(c.Nodes, child.Clone())
-	}
-	return &c
-}

@@ -243,21 +243,22 @@ func answered(e *Event, err error) string {
 		}
 	}
 	if e != nil {
-		e = e.Clone()
-		withoutNamespace(e.Node)
-		withoutNamespace(e.PrevNode)
+		e = &Event{Action: e.Action, Node: withoutNamespace(e.Node), PrevNode: withoutNamespace(e.PrevNode)}
 	}
 	return outcome(e, err)
 }
 
-func withoutNamespace(n *NodeExtern) {
+// withoutNamespace returns a copy of n in which no key begins with the namespace.
+func withoutNamespace(n *NodeExtern) *NodeExtern {
 	if n == nil {
-		return
+		return nil
 	}
-	n.Key = strings.TrimPrefix(n.Key, "/1")
+	c := *n
+	c.Key, c.Nodes = strings.TrimPrefix(n.Key, "/1"), nil
 	for _, child := range n.Nodes {
-		withoutNamespace(child)
+		c.Nodes = append(c.Nodes, withoutNamespace(child))
 	}
+	return &c
 }
 
 // outcome returns the JSON of an event or of an error.

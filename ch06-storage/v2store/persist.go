@@ -1,13 +1,9 @@
 package v2store
 
 import (
-	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"hash/crc32"
-	"maps"
-	"slices"
 	"strings"
 	"unicode/utf8"
 )
@@ -131,34 +127,4 @@ func (s *store) check(readonly map[string]bool) error {
 		}
 	}
 	return nil
-}
-
-// Hash returns a CRC-32C of the tree, the store's index and the oldest index in the history. It
-// leaves out the statistics and the watchers, which differ from member to member.
-func (s *store) Hash() uint32 {
-	s.worldLock.RLock()
-	defer s.worldLock.RUnlock()
-	b := binary.BigEndian.AppendUint64(nil, s.CurrentIndex)
-	b = binary.BigEndian.AppendUint64(b, s.WatcherHub.EventHistory.StartIndex)
-	b = s.Root.appendTo(b)
-	return crc32.Checksum(b, crc32.MakeTable(crc32.Castagnoli))
-}
-
-// appendTo appends an unambiguous encoding of n and its descendants to b, for hashing.
-func (n *node) appendTo(b []byte) []byte {
-	for _, text := range []string{n.Path, n.Value} {
-		b = binary.BigEndian.AppendUint64(b, uint64(len(text)))
-		b = append(b, text...)
-	}
-	expiry := uint64(n.ExpireTime.UnixNano())
-	for _, number := range []uint64{n.CreatedIndex, n.ModifiedIndex, expiry, uint64(len(n.Children))} {
-		b = binary.BigEndian.AppendUint64(b, number)
-	}
-	if n.isDir() {
-		b = append(b, 'd')
-	}
-	for _, name := range slices.Sorted(maps.Keys(n.Children)) {
-		b = n.Children[name].appendTo(b)
-	}
-	return b
 }

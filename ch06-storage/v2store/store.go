@@ -11,11 +11,8 @@ const CurrentVersion = 2
 
 // A Store is etcd's v2 data store, a tree of files and directories. Its methods are safe for concurrent
 // use. When it rejects an operation, the error has type [*Error]. The events that it returns are shared
-// with the history and with watchers, so a caller that wants to modify an event must Clone it first.
+// with the history and with watchers, so a caller must not modify them.
 type Store interface {
-	// Version returns the version of the saved JSON format.
-	Version() int
-
 	// Index returns the index of the last write.
 	Index() uint64
 
@@ -64,9 +61,6 @@ type Store interface {
 	// SaveNoCopy is like Save, but does not lock or copy the store. It is safe only on a clone that
 	// nobody modifies.
 	SaveNoCopy() ([]byte, error)
-
-	// Hash returns a checksum that is the same on all members that have applied the same entries.
-	Hash() uint32
 
 	// JsonStats returns the operation counts and the number of watchers, as JSON.
 	JsonStats() []byte
@@ -134,8 +128,6 @@ func newStore(clock func() time.Time, namespaces ...string) *store {
 	}
 	return s
 }
-
-func (s *store) Version() int { return s.CurrentVersion }
 
 func (s *store) Index() uint64 {
 	s.worldLock.RLock()

@@ -100,7 +100,6 @@ func TestOperationsAreCounted(t *testing.T) {
 		"deleteSuccess":1,"deleteFail":1,"updateSuccess":1,"updateFail":1,"createSuccess":2,"createFail":1,
 		"compareAndSwapSuccess":1,"compareAndSwapFail":2,"compareAndDeleteSuccess":1,"compareAndDeleteFail":2,
 		"expireCount":1,"watchers":1}`, string(s.JsonStats()))
-	require.Equal(t, CurrentVersion, s.Version())
 }
 
 // Two goroutines read, clone and save the store while a third makes 60 writes. No call may fail, and the race

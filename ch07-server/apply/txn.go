@@ -292,6 +292,5 @@ func (readOnlyTxn) DeleteRange(interval.Interval) (int64, int64) {
 	panic("apply: delete in a transaction that was found to write nothing")
 }
 
-func (readOnlyTxn) Changes() int              { return 0 }
 func (readOnlyTxn) SetConsistentIndex(uint64) {}
 func (readOnlyTxn) Abort()                    {}

@@ -124,8 +124,9 @@ func (m *v2Member) replay(s v2Step, recorded v2Response, place string) {
 		require.ErrorAs(m.t, res.Err, &refusal, place)
 		index, status, answer = refusal.Index, refusal.StatusCode(), refusal
 	} else {
-		e := res.Resp.(*v2store.Event)
-		index, answer = e.EtcdIndex, e.Clone()
+		e := *res.Resp.(*v2store.Event)
+		e.Refresh = false // responses do not include this flag
+		index, answer = e.EtcdIndex, &e
 		if e.IsCreated() {
 			status = http.StatusCreated
 		}

@@ -306,8 +306,11 @@ func TestWatchResponseEncodesLikeTheGeneratedMessage(t *testing.T) {
 			encoded := a.AppendTo([]byte("before"))[len("before"):]
 			require.Len(t, encoded, a.Size())
 			decoded := frame.CloneVT()
-			decoded.Events, err = mvcc.DecodeEvents(some)
-			require.NoError(t, err)
+			for _, e := range some {
+				event, err := e.Decode()
+				require.NoError(t, err)
+				decoded.Events = append(decoded.Events, event)
+			}
 			want, err := decoded.MarshalVTStrict()
 			require.NoError(t, err)
 			require.Equal(t, want, encoded, "frame %d with %d events", i, len(some))

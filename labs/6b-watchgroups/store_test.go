@@ -236,8 +236,10 @@ func events(r mvcc.WatchResponse) (list []string) {
 		if e.IsDelete() {
 			sign = "-"
 		}
-		if e.PrevKV() != nil {
-			previous = fmt.Sprintf("(prev @%d)", e.PrevKV().ModRevision())
+		if decoded, err := e.Decode(); err != nil {
+			previous = fmt.Sprintf("(%v)", err)
+		} else if decoded.PrevKv != nil {
+			previous = fmt.Sprintf("(prev @%d)", decoded.PrevKv.ModRevision)
 		}
 		list = append(list, fmt.Sprintf("%s%s@%d%s", sign, e.KV().Key(), e.KV().ModRevision(), previous))
 	}

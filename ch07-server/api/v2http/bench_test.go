@@ -22,7 +22,7 @@ func BenchmarkEncode(b *testing.B) {
 	b.Run("encoding/json", func(b *testing.B) {
 		b.ReportAllocs()
 		for b.Loop() {
-			_, err := json.Marshal(e.Clone())
+			_, err := json.Marshal(e)
 			require.NoError(b, err)
 		}
 	})
