@@ -1,12 +1,12 @@
-// This program demonstrates chapter 8, which covers gRPC, the server's services, and the clients.
+// This program plays the demos of chapter 8, which covers gRPC, the server's services, and the clients.
 //
-//	go run ./ch08-client         play a narrated tour of the chapter
-//	go run ./ch08-client list    list the individual demonstrations, called scenes
+//	go run ./ch08-client         # play a few demos with narration
+//	go run ./ch08-client list    # list all demos
 package main
 
 import (
-	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch01-intro/support/play"
 	"insideetcd/ch08-client/demo"
 )
 
-func main() { scene.Main(demo.Tour, demo.Scenes...) }
+func main() { play.Main(demo.Overview, demo.All...) }

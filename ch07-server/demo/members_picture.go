@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch01-intro/support/play"
 )
 
 // observeMembers returns the members as the leader m sees them, both in its RaftCluster and in Raft.
@@ -14,7 +14,7 @@ func observeMembers(m *member) facts {
 	members := facts{}
 	for _, listed := range m.Cluster().Members() {
 		// A member has no name until it has started, so take the name from its address.
-		host := scene.Get(url.Parse(listed.PeerURLs[0]))
+		host := play.Get(url.Parse(listed.PeerURLs[0]))
 		name := strings.TrimSuffix(host.Hostname(), "-new")
 		members[name] = facts{
 			"address": host.Host,

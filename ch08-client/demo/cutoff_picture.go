@@ -5,10 +5,10 @@ import (
 
 	"insideetcd/ch01-intro/demo/board"
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch01-intro/support/play"
 )
 
-// A partition is the state of a frame of the "cutoff" scene, which partition.js draws.
+// A partition is the state of a frame of the "cutoff" demo, which partition.js draws.
 type partition struct {
 	cluster *cluster
 	IsCut   bool              `json:"isCut"`
@@ -33,7 +33,7 @@ func (p *partition) draw(frame string, sentence lang.Text) {
 	p.Members = nil
 	for _, name := range []string{"m1", "m2", "m3"} {
 		observer := c.client("observer", name)
-		status := scene.Get(observer.Status(c.ctx, name+":2379"))
+		status := play.Get(observer.Status(c.ctx, name+":2379"))
 		p.Members = append(p.Members, partitionMember{
 			Store: c.changes(observer)(), Name: name, Term: status.RaftTerm, Leader: c.names[status.Leader],
 		})

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch01-intro/support/play"
 	"insideetcd/ch03-etcdraft/demo/sequence"
 	"insideetcd/ch08-client/clientv2"
 )
@@ -25,12 +25,12 @@ type v2Picture struct {
 }
 
 // newV2Picture returns a picture that reads the store through a client of its own, so that those reads
-// are neither printed nor affected by the failures that the demonstration injects.
+// are neither printed nor affected by the failures that the demo injects.
 func newV2Picture(ctx context.Context, story lang.Story, n *network) *v2Picture {
 	cfg := clientv2.Config{Endpoints: []string{"member"}, Transport: n.Transport}
-	observer := clientv2.NewKeysAPI(scene.Get(clientv2.New(cfg)))
+	observer := clientv2.NewKeysAPI(play.Get(clientv2.New(cfg)))
 	stored := func() []sequence.Box {
-		root := scene.Get(observer.Get(ctx, "/", &clientv2.GetOptions{Recursive: true, Sort: true}))
+		root := play.Get(observer.Get(ctx, "/", &clientv2.GetOptions{Recursive: true, Sort: true}))
 		return leaves(root.Node, nil)
 	}
 	return &v2Picture{story: story, stored: stored}
@@ -71,7 +71,7 @@ func (p *v2Picture) begin(parties ...sequence.Party) {
 	}, parties...)
 }
 
-// The following declarations draw the "keys" scene.
+// The following declarations draw the "keys" demo.
 
 // keysPicture draws the calls of the KeysAPI below the history of the store.
 type keysPicture struct {
@@ -114,7 +114,7 @@ func (p *keysPicture) sending(line string) {
 func (p *keysPicture) returned(name string, r *clientv2.Response, err error) {
 	sentence := keysSentences[name]
 	if p.poll != nil {
-		p.poll.deliver(int64(scene.Get(r, err).Node.ModifiedIndex))
+		p.poll.deliver(int64(play.Get(r, err).Node.ModifiedIndex))
 		if needed := p.Bands[len(p.Bands)-2].Next; needed < p.poll.From {
 			p.poll.Fates[needed] = "missed"
 			sentence = missesChange
@@ -140,7 +140,7 @@ func (p *keysPicture) returned(name string, r *clientv2.Response, err error) {
 // waiting draws a watch request, given the store's index in the response headers. For the first request,
 // it also draws the loss of the connection.
 func (p *keysPicture) waiting(waitIndex, storeIndex string) {
-	from := cmp.Or(scene.Get(strconv.Atoi(waitIndex)), scene.Get(strconv.Atoi(storeIndex))+1)
+	from := cmp.Or(play.Get(strconv.Atoi(waitIndex)), play.Get(strconv.Atoi(storeIndex))+1)
 	p.poll = p.open("request", "waitIndex="+waitIndex, int64(from))
 	if waitIndex == "0" {
 		p.poll.Header = "X-Etcd-Index: " + storeIndex
@@ -176,7 +176,7 @@ var keysSentences = map[string]lang.Text{
 	"event 2": {EN: "The caller gets the next change, and has missed none.", ZH: "呼叫端收到下一個修改，一個也沒漏掉。"},
 }
 
-// The following declarations draw the "failover" scene.
+// The following declarations draw the "failover" demo.
 
 // attempt draws one request to one endpoint, including the failure f that was injected into it, if any.
 func (p *v2Picture) attempt(call, host, method, password string, f fault, response *http.Response) {

@@ -10,13 +10,16 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/final/course/walk"
 )
 
-// ofTheCourse matches the packages that explain etcd. All other packages of a chapter implement etcd.
+// ofTheCourse matches a chapter's program, demos, simulations and tools. Its other packages may not import them.
 var ofTheCourse = regexp.MustCompile(`^` + module + `/ch[^/]*($|/(book|demo|sim|cmd)(/|$))`)
 
-// toolsOfChapters matches the only programs that a chapter may have apart from its main one. Any other
-// demonstration has to be a scene.
+// toolsOfChapters matches the only programs that a chapter may have apart from its main one. Anything else
+// has to be a demo that the main program plays.
 var toolsOfChapters = regexp.MustCompile(`/cmd/(dumplogs|raftexample)$`)
 
 // TestChaptersFollowTheLayout checks that the chapters have the layout that ARCHITECTURE.md describes.
@@ -36,11 +39,11 @@ func misplaced(packages []goPackage) (lines []string) {
 			continue
 		}
 		if p.Name == "main" && strings.Count(p.ImportPath, "/") > 1 && !toolsOfChapters.MatchString(p.ImportPath) {
-			lines = append(lines, p.ImportPath+" is a second program of its chapter: make it a scene")
+			lines = append(lines, p.ImportPath+" is a second program of its chapter: make it a demo")
 		}
 		for _, imported := range p.Imports {
 			if ofTheCourse.MatchString(imported) && !ofTheCourse.MatchString(p.ImportPath) {
-				lines = append(lines, p.ImportPath+" is part of etcd, and imports "+imported+" of the course")
+				lines = append(lines, p.ImportPath+" is a library, and imports "+imported+" of the course")
 			}
 		}
 	}
@@ -48,12 +51,12 @@ func misplaced(packages []goPackage) (lines []string) {
 }
 
 // The layout check must report two mistakes. One is a second program in a chapter, apart from the tools dumplogs
-// and raftexample. A demonstration should instead be a subcommand (a scene) of the first program. The other is a
-// package that implements etcd, such as wal, and imports teaching code outside its tests.
+// and raftexample. It should instead be a demo that the first program plays. The other is a
+// library, such as wal, that imports teaching code outside its tests.
 func TestTheLayoutCheckCanFail(t *testing.T) {
 	require.Equal(t, []string{
-		"insideetcd/ch05-x/cmd/show is a second program of its chapter: make it a scene",
-		"insideetcd/ch05-x/wal is part of etcd, and imports insideetcd/ch05-x/sim/simdisk of the course",
+		"insideetcd/ch05-x/cmd/show is a second program of its chapter: make it a demo",
+		"insideetcd/ch05-x/wal is a library, and imports insideetcd/ch05-x/sim/simdisk of the course",
 	}, misplaced([]goPackage{
 		{ImportPath: "insideetcd/ch05-x", Name: "main", Imports: []string{"insideetcd/ch05-x/demo"}},
 		{ImportPath: "insideetcd/ch05-x/cmd/dumplogs", Name: "main"},
@@ -61,4 +64,27 @@ func TestTheLayoutCheckCanFail(t *testing.T) {
 		{ImportPath: "insideetcd/ch05-x/wal", Imports: []string{"insideetcd/ch05-x/sim/simdisk"}},
 		{ImportPath: "insideetcd/ch05-x/snap", TestImports: []string{"insideetcd/ch05-x/sim/simdisk"}},
 	}))
+}
+
+// A chapter's README begins with a table of its layer. The table, or the line below it, has to name every folder
+// of the chapter. Neither is part of the lesson that the web pages show.
+func TestAChapterListsItsFolders(t *testing.T) {
+	for _, l := range lang.All {
+		pages, err := walk.Read(os.DirFS("."), l)
+		require.NoError(t, err)
+		for _, page := range pages {
+			if !page.IsLesson() || !strings.HasPrefix(page.Chapter, "ch") {
+				continue
+			}
+			assert.NotContains(t, page.Sections[0].Text.Markdown, "\n", page.File())
+
+			entries, err := os.ReadDir(page.Chapter)
+			require.NoError(t, err)
+			for _, entry := range entries {
+				if entry.IsDir() {
+					assert.Regexp(t, "[[`]"+entry.Name()+"[]/]", page.Layer, page.File())
+				}
+			}
+		}
+	}
 }

@@ -1,4 +1,4 @@
-package scene
+package play
 
 import (
 	"encoding/json"
@@ -17,21 +17,21 @@ import (
 // A failure wraps the error that [Must] panics with.
 type failure struct{ error }
 
-// Must aborts the running scene if err is not nil. It keeps error handling from cluttering the calls
-// that a scene is meant to show.
+// Must aborts the running demo if err is not nil. It keeps error handling from cluttering the calls
+// that a demo is meant to show.
 func Must(err error) {
 	if err != nil {
 		panic(failure{err})
 	}
 }
 
-// Get returns value, or aborts the running scene if err is not nil.
+// Get returns value, or aborts the running demo if err is not nil.
 func Get[T any](value T, err error) T {
 	Must(err)
 	return value
 }
 
-// Check aborts the running scene if holds is false. The what argument describes the claim being
+// Check aborts the running demo if holds is false. The what argument describes the claim being
 // checked, and appears in the error message.
 func Check(holds bool, what string) {
 	if !holds {
@@ -39,9 +39,9 @@ func Check(holds bool, what string) {
 	}
 }
 
-// play runs the scene and returns the exit status. If paragraphs is not nil, only those paragraphs of
-// the output are printed, although the whole scene still runs.
-func (s Scene) play(story, problems lang.Story, paragraphs []int) (status int) {
+// play runs the demo and returns the exit status. If paragraphs is not nil, only those paragraphs of
+// the output are printed, although the whole demo still runs.
+func (s Demo) play(story, problems lang.Story, paragraphs []int) (status int) {
 	defer func() {
 		switch v := recover().(type) {
 		case nil:
@@ -63,16 +63,16 @@ func (s Scene) play(story, problems lang.Story, paragraphs []int) (status int) {
 	all := strings.Split(strings.Trim(whole.String(), "\n"), "\n\n")
 	for _, n := range paragraphs {
 		if n < 1 || n > len(all) {
-			Must(fmt.Errorf("there is no paragraph %d: the scene has %d", n, len(all)))
+			Must(fmt.Errorf("there is no paragraph %d: the demo has %d", n, len(all)))
 		}
 		fmt.Fprintf(story.Out, "\n%s\n", all[n-1])
 	}
 	return 0
 }
 
-// draw runs the scene and prints its animation (a lang.Picture) as JSON. If the scene fails, the
+// draw runs the demo and prints its animation (a lang.Picture) as JSON. If the demo fails, the
 // failure becomes part of the animation, so that students can see the effect of a deliberate bug.
-func (s Scene) draw(out io.Writer) (status int) {
+func (s Demo) draw(out io.Writer) (status int) {
 	var picture lang.Picture
 	var failure strings.Builder
 	s.play(lang.Story{Out: io.Discard, Picture: &picture}, lang.Story{Out: &failure}, nil)
@@ -105,12 +105,12 @@ type Step struct {
 	Run    func() (seen []string, err error)
 }
 
-// PlaySteps returns a function for Scene.Play that runs the steps in order, stopping at the first
+// Steps returns a function for Demo.Play that runs the steps in order, stopping at the first
 // failure, and then prints the closing text.
 //
 // The output has an empty line after each step. This lets `labs without`, which compares the output
 // with and without a bug, show each changed line under the claim that it belongs to.
-func PlaySteps(steps []Step, closing lang.Text) func(lang.Story) error {
+func Steps(steps []Step, closing lang.Text) func(lang.Story) error {
 	return func(story lang.Story) error {
 		for i, s := range steps {
 			fmt.Fprintf(story.Out, "%d. %s\n", i+1, s.Proves.In(story.In))

@@ -1,23 +1,22 @@
-// Package demo contains the demonstrations for chapter 8, which are called scenes, and the narrated tour
-// that plays a few of them (tour.go).
+// Package demo contains the demos of chapter 8.
 //
-// The scenes in protofile.go, grpc_server.go and grpc_client.go introduce gRPC, using the small service in
+// The demos in protofile.go, grpc_server.go and grpc_client.go introduce gRPC, using the small service in
 // package tinykv. Those in kvserver.go, trace.go, reads.go, client.go, keys.go and failover.go run in real
 // time, on members that members.go starts. Those in calls.go, retry.go, watches.go and locks.go need
 // timeouts to expire, so they run in virtual time, on the cluster in cluster.go. The files named
-// *_picture.go draw the scenes for the browser.
+// *_picture.go draw the demos for the browser.
 package demo
 
 import (
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch01-intro/support/play"
 )
 
-// Scenes lists the chapter's demonstrations. The pages in ch08-client/book explain them.
-var Scenes = []scene.Scene{
-	protoFileScene,
-	grpcServerScene,
-	grpcClientScene,
+// All lists the chapter's demos. The walks in ../book explain them.
+var All = []play.Demo{
+	protoFileDemo,
+	grpcServerDemo,
+	grpcClientDemo,
 	{Name: "kvserver", Section: "8.2.1", Play: playKVServer,
 		About: lang.Text{EN: "which requests reach the log", ZH: "哪些請求會進入日誌"}},
 	{Name: "auth", Section: "8.2.1", Virtual: true, Play: inCluster(playAuth, "m1"),
