@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -11,6 +12,7 @@ import (
 
 	"insideetcd/ch01-intro/support/testenv"
 	"insideetcd/final/course/overlay"
+	"insideetcd/final/course/planted"
 	"insideetcd/labs/internal/bugs"
 	"insideetcd/labs/internal/judge"
 	"insideetcd/labs/internal/track"
@@ -20,7 +22,7 @@ var clone, _ = filepath.Abs("../..")
 
 // A classicBug is a planted bug that track.json lists for a stage.
 type classicBug struct {
-	bugs.Bug
+	planted.Bug
 	stage int
 }
 
@@ -28,13 +30,13 @@ type classicBug struct {
 func classicBugs(t testing.TB) (classic []classicBug) {
 	l, err := track.Load(clone)
 	require.NoError(t, err)
-	all, err := bugs.All(clone)
+	all, err := planted.All(os.DirFS(clone))
 	require.NoError(t, err)
 
 	for i, task := range l.Tasks {
-		planted, err := bugs.Select(all, task.Bugs)
+		selected, err := bugs.Select(all, task.Bugs)
 		require.NoError(t, err)
-		for _, b := range planted {
+		for _, b := range selected {
 			classic = append(classic, classicBug{Bug: b, stage: i + 1})
 		}
 	}

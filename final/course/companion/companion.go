@@ -50,6 +50,7 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch02-raft/sim/record"
 	"insideetcd/final/course/drill/incident"
+	"insideetcd/final/course/planted"
 	"insideetcd/final/course/upstream"
 	"insideetcd/final/course/walk"
 )
@@ -100,7 +101,7 @@ type companion struct {
 	templates map[lang.Language]*template.Template
 	books     map[lang.Language]func() *book
 	rules     func() []rulePlace
-	bugs      func() map[string]plantedBug
+	bugs      func() (map[string]planted.Bug, error)
 	bridge    func() walk.Bridge
 	comments  func() walk.Comments
 	etcd      etcdSource
@@ -118,7 +119,7 @@ func New(o Options) http.Handler {
 		templates: map[lang.Language]*template.Template{},
 		books:     map[lang.Language]func() *book{},
 		rules:     sync.OnceValue(func() []rulePlace { return findRules(o.Project) }),
-		bugs:      sync.OnceValue(func() map[string]plantedBug { return readBugs(o.Project) }),
+		bugs:      sync.OnceValues(func() (map[string]planted.Bug, error) { return planted.ByID(o.Project) }),
 		bridge:    sync.OnceValue(func() walk.Bridge { return readBridge(o.Project) }),
 		comments:  sync.OnceValue(func() walk.Comments { return walk.ReadComments(o.Project) }),
 		etcd:      etcdSource{project: o.Project},

@@ -10,7 +10,6 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -20,6 +19,7 @@ import (
 	"insideetcd/final/course/companion/game"
 	"insideetcd/final/course/gobuild"
 	"insideetcd/final/course/overlay"
+	"insideetcd/final/course/planted"
 )
 
 // serveCompile compiles the simulator for a level of the game, unless it has been compiled already. The request is a
@@ -86,8 +86,8 @@ func CompileSimulator(root, bug string, l lang.Language, progress func(fraction 
 
 	sources := overlay.New(top)
 	if bug != "" {
-		b := readBugs(os.DirFS(top))[bug]
-		if sources.Replace(path.Join(b.Package, b.File), b.Find, b.Replace) != nil {
+		bugs, err := planted.ByID(os.DirFS(top))
+		if err != nil || bugs[bug].Plant(sources) != nil {
 			return nil, fmt.Errorf(cannotPlant.In(l), bug)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"path"
 	"path/filepath"
 	"testing"
 
@@ -20,10 +21,11 @@ const wasmMain = "final/course/companion/playground/wasm/main.go"
 
 // smallSimulator returns a project whose simulator has the given body. The first level's bug replaces the word "rule".
 func smallSimulator(t *testing.T, body string) (top string, pages http.Handler) {
-	const bugs = `[{"id": %q, "file": %q, "find": "rule", "replace": "bug"}]`
+	const bugs = `[{"id": %q, "package": %q, "file": "main.go", "find": "rule", "replace": "bug",
+		"caught_by": "-", "rule": "-", "story": "-"}]`
 	top, _ = smallProject(t, map[string]string{
 		"go.mod":           "module small\n",
-		"labs/bugs/a.json": fmt.Sprintf(bugs, game.Bugs()[0], wasmMain),
+		"labs/bugs/a.json": fmt.Sprintf(bugs, game.Bugs()[0], path.Dir(wasmMain)),
 		wasmMain:           "package main\n\nfunc main() { " + body + " }\n",
 	})
 	return top, New(Options{Root: top})

@@ -1,10 +1,7 @@
 package companion
 
 import (
-	"encoding/json"
-	"io/fs"
 	"maps"
-	"path"
 	"slices"
 	"strings"
 
@@ -49,15 +46,12 @@ func (c *companion) bugRuns(p *page, w walk.Walk) []bugRun {
 	return all
 }
 
-// A plantedBug is a deliberate bug, which is planted by replacing the text Find with Replace in one file. Its fields
-// are a subset of those of type Bug in labs/internal/bugs.
-type plantedBug struct{ ID, Package, File, Find, Replace string }
-
 // changedCode returns a diff of the function that the planted bug with the given ID modifies. It returns
 // nil if the text that the bug replaces is missing, as it may be in a student's lab workspace.
 func (c *companion) changedCode(p *page, id string) *code {
-	bug := c.bugs()[id]
-	declared, _ := walk.Declarations(c.Project, path.Join(bug.Package, bug.File))
+	bugs, _ := c.bugs() // without them, the page only lacks the diff
+	bug := bugs[id]
+	declared, _ := walk.Declarations(c.Project, bug.Path())
 	for _, symbol := range slices.Sorted(maps.Keys(declared)) {
 		d := declared[symbol]
 		if bug.Find == "" || !strings.Contains(d.Source, bug.Find) {
@@ -95,19 +89,4 @@ func changes(old, now []codeLine) []codeLine {
 		added[i].Change = "added"
 	}
 	return slices.Concat(old[:head], cut, added, old[len(old)-tail:])
-}
-
-// readBugs returns all planted bugs, by ID. It skips any file that it cannot read.
-func readBugs(project fs.FS) map[string]plantedBug {
-	all := map[string]plantedBug{}
-	files, _ := fs.Glob(project, "labs/bugs/*.json")
-	for _, file := range files {
-		var bugs []plantedBug
-		text, _ := fs.ReadFile(project, file)
-		_ = json.Unmarshal(text, &bugs)
-		for _, b := range bugs {
-			all[b.ID] = b
-		}
-	}
-	return all
 }

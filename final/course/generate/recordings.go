@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"os/exec"
 	"runtime"
@@ -18,6 +17,7 @@ import (
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch02-raft/demo/scenario"
+	"insideetcd/final/course/planted"
 	"insideetcd/final/course/walk"
 )
 
@@ -83,7 +83,7 @@ func neededRecordings() ([]recording, error) {
 	if err != nil {
 		return nil, err
 	}
-	bugs, err := bugDefinitions()
+	bugs, err := planted.ByID(os.DirFS("."))
 	if err != nil {
 		return nil, err
 	}
@@ -99,11 +99,12 @@ func neededRecordings() ([]recording, error) {
 				}
 			}
 
+			bug := bugs[cue.Bug]
 			r := recording{
 				file:   walk.RecordingFile(cue.Chapter, cmp.Or(cue.Bug, cue.Script)),
 				cue:    fmt.Sprintf("%s:%d", w.File(), cue.Line),
 				bug:    cue.Bug,
-				inputs: slices.Concat(sources[cue.Chapter], bugs[cue.Bug]),
+				inputs: slices.Concat(sources[cue.Chapter], []byte(bug.Path()+bug.Find+bug.Replace)),
 			}
 
 			// The companion web app runs chapter 2's scripts itself, unless they need a planted bug.
@@ -137,27 +138,6 @@ func commandOf(cue walk.Cue) ([]string, error) {
 		command = append([]string{"./labs", "without", cue.Bug}, command...)
 	}
 	return command, nil
-}
-
-// bugDefinitions reads the deliberate (planted) bugs in labs/bugs. It returns a map from each bug's ID to
-// a description of the source edit that introduces the bug.
-func bugDefinitions() (map[string][]byte, error) {
-	definitions := map[string][]byte{}
-	files, _ := fs.Glob(os.DirFS("."), "labs/bugs/*.json") // the pattern is well-formed
-	for _, file := range files {
-		text, err := os.ReadFile(file)
-		if err != nil {
-			return nil, err
-		}
-		var bugs []struct{ ID, Package, File, Find, Replace string }
-		if err := json.Unmarshal(text, &bugs); err != nil {
-			return nil, fmt.Errorf("%s: %w", file, err)
-		}
-		for _, bug := range bugs {
-			definitions[bug.ID] = fmt.Appendf(nil, "%q", bug)
-		}
-	}
-	return definitions, nil
 }
 
 // listSources is a template for go list. For a package of this project, it prints the files that are

@@ -1,7 +1,6 @@
 package repocheck
 
 import (
-	"encoding/json"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -10,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"insideetcd/final/course/planted"
 )
 
 var namedRegression = regexp.MustCompile(`(?:[Rr]egressions? |Regression_|, )([SWRMLAJQ]\d+)\b`)
@@ -20,13 +21,14 @@ var namedRegression = regexp.MustCompile(`(?:[Rr]egressions? |Regression_|, )([S
 func TestRegressionsAreListed(t *testing.T) {
 	text, err := os.ReadFile("final/test/REGRESSIONS.md")
 	require.NoError(t, err)
-	planted := plantedBugs(t)
+	bugs, err := planted.ByID(os.DirFS("."))
+	require.NoError(t, err)
 	listed := map[string]bool{}
 	for line := range strings.Lines(string(text)) {
 		if cells := tableCells(line); len(cells) == 6 {
 			listed[cells[0]] = true
 			for _, bug := range quotedIn(cells[5]) {
-				require.Contains(t, planted, bug, "row %s names a planted bug", cells[0])
+				require.NotZero(t, bugs[bug], "row %s names the planted bug %s", cells[0], bug)
 			}
 		}
 	}
@@ -65,21 +67,4 @@ func TestReleasesNameDifferencesThatExist(t *testing.T) {
 		}
 	}
 	require.NotZero(t, releases)
-}
-
-func plantedBugs(t *testing.T) map[string]bool {
-	t.Helper()
-	lists, err := filepath.Glob("labs/bugs/*.json")
-	require.NoError(t, err)
-	ids := map[string]bool{}
-	for _, list := range lists {
-		text, err := os.ReadFile(list)
-		require.NoError(t, err)
-		var bugs []struct{ ID string }
-		require.NoError(t, json.Unmarshal(text, &bugs))
-		for _, bug := range bugs {
-			ids[bug.ID] = true
-		}
-	}
-	return ids
 }

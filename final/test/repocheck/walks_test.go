@@ -3,7 +3,6 @@ package repocheck
 import (
 	"bufio"
 	"context"
-	"encoding/json"
 	"flag"
 	"fmt"
 	"io/fs"
@@ -19,6 +18,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"insideetcd/ch01-intro/support/testenv"
+	"insideetcd/final/course/planted"
 
 	"github.com/stretchr/testify/require"
 
@@ -174,14 +174,8 @@ func exists(top fs.FS, chapter, name string) bool {
 
 // isShown reports whether there is a planted bug that `labs without` can show.
 func isShown(top fs.FS, id string) bool {
-	type bug struct{ ID, Show string }
-	files, _ := fs.Glob(top, "labs/bugs/*.json")
-	return slices.ContainsFunc(files, func(name string) bool {
-		var planted []bug
-		text, err := fs.ReadFile(top, name)
-		return err == nil && json.Unmarshal(text, &planted) == nil &&
-			slices.ContainsFunc(planted, func(b bug) bool { return b.ID == id && b.Show != "" })
-	})
+	bugs, err := planted.ByID(top)
+	return err == nil && bugs[id].Show != ""
 }
 
 // A walk is a guided reading of the code. The check must report a program or a name that a walk mentions but that
@@ -191,12 +185,14 @@ func isShown(top fs.FS, id string) bool {
 // `Gone` occurs only in another walk, which does not count. The planted (deliberate) bug "silent" exists, but has
 // no command that shows it.
 func TestTheWalkCheckCanFail(t *testing.T) {
+	const required = `"package": "-", "file": "-", "find": "-", "caught_by": "-", "rule": "-", "story": "-"`
+	const bugs = `[{"id": "a-bug", "show": "./ch02-x", ` + required + `}, {"id": "silent", ` + required + `}]`
 	top := fstest.MapFS{
 		"ch02-x/main.go":            {Data: []byte("package main // Cut\n")},
 		"ch02-x/book/elsewhere.txt": {Data: []byte("MsgApp\n")},
 		"ch02-x/book/en/2.9.md":     {Data: []byte("Gone")},
 		"labs/log.go":               {Data: []byte("package main\n\n// Append grows.\nfunc Append() {}\n")},
-		"labs/bugs/ch02.json":       {Data: []byte(`[{"id": "a-bug", "show": "./ch02-x"}, {"id": "silent"}]`)},
+		"labs/bugs/ch02.json":       {Data: []byte(bugs)},
 	}
 	known, err := textsBelow(top, "ch02-x")
 	require.NoError(t, err)

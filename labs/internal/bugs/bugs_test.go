@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"insideetcd/ch01-intro/support/testenv"
+	"insideetcd/final/course/planted"
 	"insideetcd/labs/internal/runner"
 
 	"github.com/stretchr/testify/assert"
@@ -20,7 +21,7 @@ import (
 func TestEveryBugNamesAnExistingTest(t *testing.T) {
 	root, err := filepath.Abs("../../..")
 	require.NoError(t, err)
-	all, err := All(root)
+	all, err := planted.All(os.DirFS(root))
 	require.NoError(t, err)
 	require.NotEmpty(t, all)
 	for _, b := range all {
@@ -61,9 +62,9 @@ func contains(t *testing.T, files, text string) bool {
 // The function Sample chooses some of the bugs, using a text such as a commit hash as its seed. The same text must
 // give the same sample. Different texts must give different samples, so that over many commits every bug is chosen.
 func TestTheSameTextChoosesTheSameSample(t *testing.T) {
-	var all []Bug
+	var all []planted.Bug
 	for i := range 100 {
-		all = append(all, Bug{ID: fmt.Sprint("bug", i)})
+		all = append(all, planted.Bug{ID: fmt.Sprint("bug", i)})
 	}
 	first := Sample(all, 10, "commit 1")
 	require.Len(t, first, 10)
@@ -82,7 +83,7 @@ func TestTheSameTextChoosesTheSameSample(t *testing.T) {
 // Select returns the bugs whose IDs match any of the patterns. A pattern that matches no bug is an error that quotes
 // the pattern.
 func TestSelect(t *testing.T) {
-	all := []Bug{{ID: "ch05-a"}, {ID: "ch05-b"}, {ID: "ch06-a"}}
+	all := []planted.Bug{{ID: "ch05-a"}, {ID: "ch05-b"}, {ID: "ch06-a"}}
 	selected, err := Select(all, []string{"ch05-*", "ch06-a"})
 	require.NoError(t, err)
 	require.Equal(t, all, selected)
@@ -123,30 +124,30 @@ func TestRed(t *testing.T)       { t.Error("R1") }
 func TestWhatCountsAsCaught(t *testing.T) {
 	testenv.Long(t)
 	checker := NewChecker(small(t))
-	half := Bug{
+	half := planted.Bug{
 		ID: "half", Package: ".", File: "vote.go", Find: "n/2 + 1", Replace: "(n+1)/2",
 		CaughtBy: "TestRegression_R1_Majority", Rule: "R1: more than half", Story: "-",
 	}
-	with := func(change func(*Bug)) Bug {
+	with := func(change func(*planted.Bug)) planted.Bug {
 		b := half
 		change(&b)
 		return b
 	}
-	ruleInMessage := with(func(b *Bug) { b.Rule = "half of four is no majority: or there are two" })
+	ruleInMessage := with(func(b *planted.Bug) { b.Rule = "half of four is no majority: or there are two" })
 	for name, c := range map[string]struct {
-		bug  Bug
+		bug  planted.Bug
 		want Verdict
 	}{
 		"by the name of the test":         {half, Caught},
 		"by the words of the assertion":   {ruleInMessage, Caught},
-		"by an assertion in the code":     {with(func(b *Bug) { b.CaughtBy = "TestAssertion" }), Caught},
-		"a test without a check":          {with(func(b *Bug) { b.CaughtBy = "TestBlind" }), Survived},
-		"a rule that is not named":        {with(func(b *Bug) { b.CaughtBy = "TestNameless" }), RuleNotNamed},
-		"a crash that names nothing":      {with(func(b *Bug) { b.CaughtBy = "TestCrash" }), RuleNotNamed},
-		"R1 is not R11":                   {with(func(b *Bug) { b.Rule = "R11: another" }), RuleNotNamed},
-		"a test that fails on everything": {with(func(b *Bug) { b.CaughtBy = "TestRed" }), FailsAnyway},
-		"a bug that does not compile":     {with(func(b *Bug) { b.Replace = "n +" }), NoBuild},
-		"code that has since changed":     {with(func(b *Bug) { b.Find = "n/3" }), Stale},
+		"by an assertion in the code":     {with(func(b *planted.Bug) { b.CaughtBy = "TestAssertion" }), Caught},
+		"a test without a check":          {with(func(b *planted.Bug) { b.CaughtBy = "TestBlind" }), Survived},
+		"a rule that is not named":        {with(func(b *planted.Bug) { b.CaughtBy = "TestNameless" }), RuleNotNamed},
+		"a crash that names nothing":      {with(func(b *planted.Bug) { b.CaughtBy = "TestCrash" }), RuleNotNamed},
+		"R1 is not R11":                   {with(func(b *planted.Bug) { b.Rule = "R11: another" }), RuleNotNamed},
+		"a test that fails on everything": {with(func(b *planted.Bug) { b.CaughtBy = "TestRed" }), FailsAnyway},
+		"a bug that does not compile":     {with(func(b *planted.Bug) { b.Replace = "n +" }), NoBuild},
+		"code that has since changed":     {with(func(b *planted.Bug) { b.Find = "n/3" }), Stale},
 	} {
 		got, err := checker.Check(t.Context(), c.bug)
 		require.NoError(t, err)
@@ -157,7 +158,7 @@ func TestWhatCountsAsCaught(t *testing.T) {
 // Every output here names the rule R1, but the bug counts as caught only if the test really failed. Too much output
 // counts as a timeout. A test that vanished or reached unwritten code counts as not naming the rule.
 func TestOnlyAFailureIsJudged(t *testing.T) {
-	b := Bug{Rule: "R1: x"}
+	b := planted.Bug{Rule: "R1: x"}
 	for status, want := range map[runner.Status]Verdict{
 		runner.TimedOut:      TimedOut,
 		runner.TooMuchOutput: TimedOut,

@@ -13,6 +13,7 @@ import (
 	"unicode"
 
 	"insideetcd/final/course/overlay"
+	"insideetcd/final/course/planted"
 	"insideetcd/labs/internal/runner"
 )
 
@@ -33,7 +34,7 @@ const (
 
 // Result describes the outcome of checking one bug.
 type Result struct {
-	Bug     Bug
+	Bug     planted.Bug
 	Verdict Verdict
 	Seeds   int    // how many seeds the test tried before it failed, or 1 if it does not use seeds
 	Output  string // the output of the run that decided the verdict
@@ -66,7 +67,7 @@ type cleanRun struct {
 func NewChecker(root string) *Checker { return &Checker{Root: root, clean: map[string]*cleanRun{}} }
 
 // Check plants one bug and runs its test. It returns an error only if it could not reach a verdict.
-func (h *Checker) Check(ctx context.Context, b Bug) (Result, error) {
+func (h *Checker) Check(ctx context.Context, b planted.Bug) (Result, error) {
 	start := time.Now()
 	c := Result{Bug: b}
 	err := h.check(ctx, &c)
@@ -120,7 +121,7 @@ func (h *Checker) check(ctx context.Context, c *Result) error {
 
 // CheckAll checks the bugs concurrently, using the given number of workers. It calls seen with each
 // result, in the same order as the bugs, and stops at the first error.
-func (h *Checker) CheckAll(ctx context.Context, all []Bug, workers int, seen func(Result)) error {
+func (h *Checker) CheckAll(ctx context.Context, all []planted.Bug, workers int, seen func(Result)) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	results := make([]chan Result, len(all))
@@ -206,7 +207,7 @@ var (
 )
 
 // judge decides whether a test run caught the planted bug b, and returns the verdict.
-func judge(b Bug, result runner.Result) Verdict {
+func judge(b planted.Bug, result runner.Result) Verdict {
 	switch result.Status {
 	case runner.Passed:
 		return Survived

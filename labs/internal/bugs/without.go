@@ -12,6 +12,7 @@ import (
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/final/course/overlay"
+	"insideetcd/final/course/planted"
 	"insideetcd/labs/internal/runner"
 
 	"github.com/pmezard/go-difflib/difflib"
@@ -26,9 +27,11 @@ type Effect struct {
 // Without returns the effect of removing the rule that b breaks. It runs the program b.Show twice, first
 // without the bug and then with it, and compares the two outputs. Both runs print in the language given
 // by reader. The second run times out after twice the duration of the first, plus the grace period.
-func Without(ctx context.Context, root string, b Bug, reader lang.Language, grace time.Duration) (Effect, error) {
-	planted := overlay.New(root)
-	if err := b.Plant(planted); err != nil {
+func Without(
+	ctx context.Context, root string, b planted.Bug, reader lang.Language, grace time.Duration,
+) (Effect, error) {
+	edited := overlay.New(root)
+	if err := b.Plant(edited); err != nil {
 		return Effect{}, err
 	}
 
@@ -40,14 +43,14 @@ func Without(ctx context.Context, root string, b Bug, reader lang.Language, grac
 	}
 
 	limits := runner.Limits{Time: grace + 2*before.Elapsed}
-	after, err := runner.RunProgram(ctx, planted, command, limits, language)
+	after, err := runner.RunProgram(ctx, edited, command, limits, language)
 	return Effect{Status: after.Status, Changes: changes(before.Output, after.Output)}, err
 }
 
 // Run executes `go run` with the given arguments in the tree at root, with the bug planted.
-func Run(ctx context.Context, root string, b Bug, arguments []string, stdout io.Writer) error {
-	planted := overlay.New(root)
-	if err := b.Plant(planted); err != nil {
+func Run(ctx context.Context, root string, b planted.Bug, arguments []string, stdout io.Writer) error {
+	edited := overlay.New(root)
+	if err := b.Plant(edited); err != nil {
 		return err
 	}
 	scratch, err := os.MkdirTemp("", "labs-")
@@ -55,7 +58,7 @@ func Run(ctx context.Context, root string, b Bug, arguments []string, stdout io.
 		return err
 	}
 	defer os.RemoveAll(scratch)
-	files, err := planted.Write(scratch)
+	files, err := edited.Write(scratch)
 	if err != nil {
 		return err
 	}
@@ -150,7 +153,7 @@ func headline(paragraph []string) int {
 }
 
 // Change returns a short diff of the source code that the bug changes.
-func (b Bug) Change() []string {
+func Change(b planted.Bug) []string {
 	lines := func(code string) []string {
 		code = strings.TrimSuffix(strings.ReplaceAll(code, "\t", "    "), "\n")
 		return slices.DeleteFunc(strings.Split(code, "\n"), func(line string) bool { return line == "" })

@@ -8,6 +8,7 @@ import (
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/testenv"
+	"insideetcd/final/course/planted"
 	"insideetcd/labs/internal/runner"
 
 	"github.com/stretchr/testify/require"
@@ -49,7 +50,9 @@ func TestWithoutShowsTheEffectOfABug(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			b := Bug{Package: "cmd/count", File: "main.go", Find: c.find, Replace: c.replace, Show: "./cmd/count"}
+			b := planted.Bug{
+				Package: "cmd/count", File: "main.go", Find: c.find, Replace: c.replace, Show: "./cmd/count",
+			}
 			effect, err := Without(t.Context(), root, b, lang.English, c.timeout)
 			require.NoError(t, err)
 			require.Equal(t, c.want, effect)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"os/exec"
 	"runtime"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/final/course/planted"
 	"insideetcd/labs/internal/bugs"
 	"insideetcd/labs/internal/texts"
 )
@@ -72,9 +74,9 @@ func runBugs(ctx context.Context, p *program, args []string) error {
 }
 
 // bugs returns the root directory of the user's clone of this project, and all the planted bugs in it.
-func (p *program) bugs() (clone string, all []bugs.Bug, err error) {
+func (p *program) bugs() (clone string, all []planted.Bug, err error) {
 	if clone, err = p.clone(); err == nil {
-		all, err = bugs.All(clone)
+		all, err = planted.All(os.DirFS(clone))
 	}
 	return clone, all, err
 }
@@ -139,7 +141,7 @@ func runWithout(ctx context.Context, p *program, args []string) error {
 }
 
 // listShown lists the bugs that have a program to demonstrate them, grouped by chapter.
-func (p *program) listShown(all []bugs.Bug) {
+func (p *program) listShown(all []planted.Bug) {
 	chapter := ""
 	for _, b := range all {
 		if b.Show == "" {
@@ -154,9 +156,9 @@ func (p *program) listShown(all []bugs.Bug) {
 }
 
 // without shows how a bug changes the source code, and then how the bug changes the output of its demo program.
-func (p *program) without(ctx context.Context, clone string, b bugs.Bug) error {
+func (p *program) without(ctx context.Context, clone string, b planted.Bug) error {
 	p.show(b.Path())
-	p.changes(b.Change())
+	p.changes(bugs.Change(b))
 
 	effect, err := bugs.Without(ctx, clone, b, p.in, 10*time.Second)
 	if err != nil {

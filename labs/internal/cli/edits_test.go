@@ -20,20 +20,20 @@ import (
 
 	"insideetcd/ch01-intro/support/testenv"
 	"insideetcd/final/course/overlay"
-	"insideetcd/labs/internal/bugs"
+	"insideetcd/final/course/planted"
 	"insideetcd/labs/internal/lab"
 )
 
 // edits returns, by name, every edit that the labs make to the chapters' code. These are the planted bugs, the
 // starter code, and the alternative solutions.
 func edits(t *testing.T, root string) map[string]func(*overlay.Overlay) error {
-	planted, err := bugs.All(root)
+	bugs, err := planted.All(os.DirFS(root))
 	require.NoError(t, err)
 	labs, err := lab.Load(root)
 	require.NoError(t, err)
 	all := map[string]func(*overlay.Overlay) error{}
-	for _, b := range planted {
-		all["planted bug "+b.ID] = func(o *overlay.Overlay) error { return o.Replace(b.Package+"/"+b.File, b.Find, b.Replace) }
+	for _, b := range bugs {
+		all["planted bug "+b.ID] = b.Plant
 	}
 	for _, l := range labs {
 		all["the start of lab "+l.ID] = func(o *overlay.Overlay) error { return l.Cut(o) }

@@ -3,10 +3,12 @@ package grade
 import (
 	"context"
 	"fmt"
+	"os"
 	"path"
 	"strings"
 
 	"insideetcd/final/course/overlay"
+	"insideetcd/final/course/planted"
 	"insideetcd/labs/internal/bugs"
 	"insideetcd/labs/internal/report"
 	"insideetcd/labs/internal/runner"
@@ -34,7 +36,7 @@ func (g Grader) mutants(ctx context.Context, s Submission, r *report.Report) err
 		return err
 	}
 
-	all, err := bugs.All(g.Root)
+	all, err := planted.All(os.DirFS(g.Root))
 	if err != nil {
 		return err
 	}
@@ -82,17 +84,17 @@ func (g Grader) runOwnTest(ctx context.Context, o *overlay.Overlay, refusal stri
 // killMutant plants the bug with the given ID and runs the student's own test, to see whether the test
 // detects the bug. It stores the outcome in item.
 func (g Grader) killMutant(
-	ctx context.Context, o *overlay.Overlay, all []bugs.Bug, id string, item *report.Item,
+	ctx context.Context, o *overlay.Overlay, all []planted.Bug, id string, item *report.Item,
 ) error {
 	selected, err := bugs.Select(all, []string{id})
 	if err != nil {
 		return err
 	}
-	planted := o.Clone()
-	if err := selected[0].Plant(planted); err != nil {
+	mutant := o.Clone()
+	if err := selected[0].Plant(mutant); err != nil {
 		return err
 	}
-	result, err := g.runOwnTest(ctx, planted, "")
+	result, err := g.runOwnTest(ctx, mutant, "")
 	if err != nil {
 		return err
 	}

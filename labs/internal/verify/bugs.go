@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"insideetcd/final/course/overlay"
+	"insideetcd/final/course/planted"
 	"insideetcd/labs/internal/bugs"
 	"insideetcd/labs/internal/explain"
 	"insideetcd/labs/internal/grade"
@@ -19,7 +21,7 @@ import (
 // bugs proves that the lab's tests catch every planted bug that the lab lists, and that they explain the
 // failure by citing the right rule.
 func (v Verifier) bugs(ctx context.Context) (string, error) {
-	all, err := bugs.All(v.Root)
+	all, err := planted.All(os.DirFS(v.Root))
 	if err != nil {
 		return "", err
 	}
@@ -60,7 +62,7 @@ func (v Verifier) bugs(ctx context.Context) (string, error) {
 
 // explains checks that a student who introduced the bug b would get the right explanation. It returns an
 // error unless the first test that fails cites the rule that b breaks.
-func (v Verifier) explains(ctx context.Context, b bugs.Bug, options runner.Options) error {
+func (v Verifier) explains(ctx context.Context, b planted.Bug, options runner.Options) error {
 	o := overlay.New(v.Root)
 	if err := b.Plant(o); err != nil {
 		return err

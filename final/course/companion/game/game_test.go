@@ -17,12 +17,13 @@ import (
 	"insideetcd/ch02-raft/sim"
 	"insideetcd/ch02-raft/sim/record"
 	"insideetcd/final/course/overlay"
+	"insideetcd/final/course/planted"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
-var planted = flag.Bool("planted", false, "the bug of the selected level has been planted in this build")
+var isPlanted = flag.Bool("planted", false, "the bug of the selected level has been planted in this build")
 
 // A result is what the page receives.
 type result struct {
@@ -33,7 +34,7 @@ type result struct {
 
 func play(t *testing.T, level Level, moves string) (r result) {
 	query := url.Values{"level": {level.ID}, "moves": {moves}}
-	if !*planted {
+	if !*isPlanted {
 		query.Set("restored", "1")
 	}
 	text, err := Play(query, lang.English)
@@ -103,7 +104,7 @@ func TestRandomGamesCannotBeatTheRule(t *testing.T) {
 func TestWithoutTheRule(t *testing.T) {
 	testenv.Long(t)
 	eachLevel(t, func(t *testing.T, level Level) {
-		if !*planted {
+		if !*isPlanted {
 			arguments := slices.Concat([]string{"test", "-vet=off"}, plant(t, level.Bug),
 				[]string{"-run", t.Name() + "$", "-v", ".", "-planted"})
 			output, err := exec.CommandContext(t.Context(), "go", arguments...).CombinedOutput()
@@ -140,21 +141,11 @@ func TestWithoutTheRule(t *testing.T) {
 func plant(t *testing.T, id string) []string {
 	root, err := filepath.Abs("../../../..")
 	require.NoError(t, err)
-	files, err := filepath.Glob(root + "/labs/bugs/*.json")
+	bugs, err := planted.ByID(os.DirFS(root))
 	require.NoError(t, err)
 
 	changes := overlay.New(root)
-	for _, file := range files {
-		text, err := os.ReadFile(file)
-		require.NoError(t, err)
-		var bugs []struct{ ID, Package, File, Find, Replace string }
-		require.NoError(t, json.Unmarshal(text, &bugs))
-		for _, bug := range bugs {
-			if bug.ID == id {
-				require.NoError(t, changes.Replace(bug.Package+"/"+bug.File, bug.Find, bug.Replace))
-			}
-		}
-	}
+	require.NoError(t, bugs[id].Plant(changes), id)
 	arguments, err := changes.Write(t.TempDir())
 	require.NoError(t, err)
 	return arguments
