@@ -119,7 +119,7 @@ func TestACourse(t *testing.T) {
 	spying["compileall.py"] = "raise SystemExit('it runs with the rights of a compiler')"
 	write(t, dir, map[string]string{
 		"key":       "a secret of the teacher",
-		"class.csv": "id\nhonest\nspy\ncopy\nforger\nbroken\ncommand\nimporter\nfolder\nlender\n",
+		"class.csv": "id\nhonest\nspy\nforger\nbroken\ncommand\nimporter\nfolder\nlender\n",
 	})
 	write(t, inbox, map[string]string{"upload.zip": read(t, workspace, "own-honest.zip")})
 	for student, files := range map[string]map[string]string{
@@ -129,7 +129,6 @@ func TestACourse(t *testing.T) {
 			"main.go":  "package main\nimport _ \"insideetcd/ch02-raft/paper\"\nfunc main() {}\n",
 		},
 		"folder":  {"node.txt": "go", "go.mod/main.go": "package main\n"},
-		"copy":    python(strings.NewReplacer("old", "previous", "Server", "Mine").Replace(firstGreen)),
 		"forger":  python(`print('--- PASS: put\n{"done":true}')`),
 		"broken":  {"node.txt": "go", "main.go": "package main\nfunc () helper() {}\n"},
 		"command": {"node.txt": "touch " + filepath.Join(dir, "escaped")},
@@ -145,12 +144,11 @@ func TestACourse(t *testing.T) {
 		"-key", key, "-class", filepath.Join(dir, "class.csv"), "-format", "csv")
 	rows, err := csv.NewReader(strings.NewReader(table)).ReadAll()
 	require.NoError(t, err)
-	// Passing the first check earns 20 points, and "?" marks points that are held because of shared code. The spy
-	// exits if it can escape from the sandbox, so its 20 points show that it could not.
+	// Passing the first check earns 20 points. The spy exits if it can escape from the sandbox, so its 20 points
+	// show that it could not.
 	for i, want := range []string{
-		"^honest,20[?],",
-		"^spy,20[?],",
-		"^copy,20[?],.*Shares code",
+		"^honest,20,",
+		"^spy,20,",
 		"^forger,0,",
 		"^broken,0,.*does not build.*main.go:2",
 		"^command,0,.*only these languages can be graded",

@@ -1,5 +1,4 @@
-// Package class grades the submissions of a whole class. To help the teacher spot copying, it also
-// compares each submission with the published solutions and with the other submissions.
+// Package class grades the submissions of a whole class.
 package class
 
 import (
@@ -20,7 +19,6 @@ import (
 	"insideetcd/labs/internal/lab"
 	"insideetcd/labs/internal/module"
 	"insideetcd/labs/internal/report"
-	"insideetcd/labs/internal/similar"
 	"insideetcd/labs/internal/texts"
 
 	"golang.org/x/sync/errgroup"
@@ -40,12 +38,6 @@ type Subject interface {
 	// project's own code and the student's ID. A saved report is reused while this string is unchanged.
 	Inputs(files fs.FS) (string, error)
 
-	// Sources returns the files of a submission that are compared for similarity.
-	Sources(files fs.FS) (similar.Files, error)
-
-	// Baseline returns the code that the comparison ignores, and the solutions that every clone contains.
-	Baseline() (similar.Baseline, []similar.Code, error)
-
 	// Close releases any resources that Grade acquired.
 	Close()
 }
@@ -64,7 +56,7 @@ func (c Class) say(text lang.Text, args ...any) string {
 	return fmt.Sprintf(text.In(c.In), args...)
 }
 
-// Grade grades and compares the submissions in dir, each of which is a directory or a zip file.
+// Grade grades the submissions in dir, each of which is a directory or a zip file.
 func (c Class) Grade(ctx context.Context, dir string) (Table, error) {
 	table, err := c.collect(dir)
 	if err != nil {
@@ -79,12 +71,9 @@ func (c Class) Grade(ctx context.Context, dir string) (Table, error) {
 	if err := c.gradeAll(ctx, dir, table.graded()); err != nil {
 		return nil, err
 	}
-	if err := c.compare(table.graded()); err != nil {
-		return nil, err
-	}
 
 	for _, row := range table {
-		if row.held() {
+		if row.unfinished {
 			reasons := texts.Page(strings.Join(row.notes(c.In), "\n"))
 			fmt.Fprintf(c.Progress, "\n%s  %s\n%s\n", row.Student, c.say(texts.Held), report.Printable(reasons))
 		}
@@ -208,9 +197,6 @@ func (c Class) grade(
 	}
 	defer closer.Close()
 
-	if row.files, err = c.Subject.Sources(files); err != nil {
-		return false, err
-	}
 	inputs, err := c.Subject.Inputs(files)
 	if err != nil {
 		return false, err

@@ -14,7 +14,6 @@ import (
 	"insideetcd/labs/internal/grade"
 	"insideetcd/labs/internal/lab"
 	"insideetcd/labs/internal/report"
-	"insideetcd/labs/internal/similar"
 	"insideetcd/labs/internal/texts"
 
 	"github.com/stretchr/testify/require"
@@ -22,9 +21,6 @@ import (
 
 // A submission belongs to the student after whom it is named, or else to the student in its .lab.json. Students
 // without a submission and files that cannot be graded get a row with a note. Only hidden files are skipped.
-//
-// The columns "solution" and "other" give the percentage of code shared with the reference solution and with the
-// closest student, who is named in the column "with".
 func TestEveryStudentAndEveryFileHasARow(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, os.CopyFS(dir, fstest.MapFS{
@@ -41,14 +37,14 @@ func TestEveryStudentAndEveryFileHasARow(t *testing.T) {
 	require.NoError(t, err)
 	var written strings.Builder
 	require.NoError(t, table.CSV(&written, lang.English))
-	require.Equal(t, "\ufeff"+`student,points,solution,other,with,file,notes
-ann,0,0,0,,ANN,
-bob,0,0,0,,first,2 submissions claim to be from this student. Remove or rename the wrong ones.
-bob,0,0,0,,second,2 submissions claim to be from this student. Remove or rename the wrong ones.
-cy,,,,,,Nothing was handed in.
-,,,,,'=1+1.zip,This is neither a directory nor a zip file: zip: not a valid zip file
-,,,,,cy,"Not graded: it is for lab ""3A""."
-,,,,,unknown,Not graded: it does not match any student in the class. Rename it to the student's ID.
+	require.Equal(t, "\ufeff"+`student,points,file,notes
+ann,0,ANN,
+bob,0,first,2 submissions claim to be from this student. Remove or rename the wrong ones.
+bob,0,second,2 submissions claim to be from this student. Remove or rename the wrong ones.
+cy,,,Nothing was handed in.
+,,'=1+1.zip,This is neither a directory nor a zip file: zip: not a valid zip file
+,,cy,"Not graded: it is for lab ""3A""."
+,,unknown,Not graded: it does not match any student in the class. Rename it to the student's ID.
 `, written.String())
 	require.Len(t, headings(nil, lang.Traditional), len(table[0].cells(nil)))
 }
@@ -57,17 +53,6 @@ func TestASubmissionCannotSendEscapeSequences(t *testing.T) {
 	var written strings.Builder
 	require.NoError(t, Table{{File: "\x1b[2J.zip", Problem: "\x1b[A"}}.Text(&written, lang.English))
 	require.NotContains(t, written.String(), "\x1b")
-}
-
-// A submission is flagged if it shares much code with the reference solution or with another student. Its points
-// are then marked with "?" until the teacher decides, unless it has no points anyway.
-func TestAFlaggedSubmissionIsHeld(t *testing.T) {
-	full := report.Report{Items: []report.Item{{Points: 100}}}
-	flagged := similar.Share{Percent: notablePercent}
-	table := Table{{Report: full, InSolution: flagged}, {Report: full, InClosest: flagged}, {InClosest: flagged}}
-	for i, want := range []string{"100?", "100?", "0"} {
-		require.Equal(t, want, table[i].points())
-	}
 }
 
 // failsOnce is a subject that returns err when it first grades ann's submission.
@@ -106,7 +91,7 @@ func TestAnUnfinishedSubmissionHoldsOnlyItsRowAndIsGradedAgain(t *testing.T) {
 }
 
 // The table has one column for the points of each check, here "put" and "ranges". Ann's grading has not finished, so
-// her cells in those columns are empty. The zeros under "solution" and "other" are percentages of shared code.
+// her cells in those columns are empty.
 func TestEachCheckOfAStageHasAColumn(t *testing.T) {
 	table := Table{
 		{Student: "ann", unfinished: true},
@@ -114,9 +99,9 @@ func TestEachCheckOfAStageHasAColumn(t *testing.T) {
 	}
 	var written strings.Builder
 	require.NoError(t, table.CSV(&written, lang.English))
-	require.Equal(t, "\ufeff"+`student,points,put,ranges,solution,other,with,file,notes
-ann,?,,,0,0,,,
-bob,20,20,0,0,0,,,
+	require.Equal(t, "\ufeff"+`student,points,put,ranges,file,notes
+ann,?,,,,
+bob,20,20,0,,
 `, written.String())
 }
 

@@ -4,8 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io/fs"
-	"os"
-	"path"
 	"strconv"
 	"sync"
 
@@ -15,7 +13,6 @@ import (
 	"insideetcd/labs/internal/lab"
 	"insideetcd/labs/internal/report"
 	"insideetcd/labs/internal/runner"
-	"insideetcd/labs/internal/similar"
 )
 
 // Lab implements [Subject] for a lab.
@@ -60,45 +57,4 @@ func (c *Lab) Inputs(files fs.FS) (string, error) {
 		inputs += strconv.Quote(string(content))
 	}
 	return inputs, err
-}
-
-// Baseline implements [Subject]. The code that the similarity check ignores consists of the starter
-// code, and of whatever the reference solution and the lab's alternative solution have in common.
-func (c *Lab) Baseline() (similar.Baseline, []similar.Code, error) {
-	l := c.Grader.Lab
-	clone := os.DirFS(c.Grader.Root)
-	reference, err := c.Sources(clone)
-	if err != nil {
-		return similar.Baseline{}, nil, err
-	}
-
-	cut := overlay.New(c.Grader.Root)
-	if err := l.Cut(cut); err != nil {
-		return similar.Baseline{}, nil, err
-	}
-	starter := similar.Files{}
-	for name := range reference {
-		starter[name], _ = cut.Read(name) // cannot fail, since Cut put the file there
-	}
-
-	other := similar.Files{}
-	names, _ := fs.Glob(clone, path.Join(l.Folder, "alt_*.go")) // the pattern is valid
-	for _, name := range names {
-		if other[name], err = fs.ReadFile(clone, name); err != nil {
-			return similar.Baseline{}, nil, err
-		}
-	}
-
-	baseline := similar.NewBaseline(starter, reference, other)
-	return baseline, []similar.Code{baseline.Read(reference), baseline.Read(other)}, nil
-}
-
-// Sources implements [Subject]. It returns the files that contain the functions that students write.
-func (c *Lab) Sources(tree fs.FS) (similar.Files, error) {
-	files, err := c.Grader.Lab.Files(c.Grader.Root)
-	sources := similar.Files{}
-	for _, f := range files {
-		sources[f.Path], _ = lab.ReadFile(tree, f.Path) // the grader reports a missing file
-	}
-	return sources, err
 }

@@ -14,7 +14,6 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/labs/internal/course"
 	"insideetcd/labs/internal/report"
-	"insideetcd/labs/internal/similar"
 	"insideetcd/labs/internal/texts"
 )
 
@@ -28,28 +27,14 @@ type Row struct {
 	Problem string // why the row was not graded, or "" if it was
 	Report  report.Report
 
-	Closest    string        // the student with the most similar submission
-	InClosest  similar.Share // the code shared with that submission
-	InSolution similar.Share // the code shared with the most similar published solution
-
-	submissions int           // the number of submissions attributed to this student
-	files       similar.Files // the source files to compare
-	unfinished  bool          // whether grading took too long, or the compiler for its language cannot run
-}
-
-// held reports whether the row needs the teacher's attention before its points can count.
-func (r *Row) held() bool {
-	flagged := max(r.InSolution.Percent, r.InClosest.Percent) >= notablePercent
-	return r.unfinished || flagged && r.Report.Points() > 0
+	submissions int  // the number of submissions attributed to this student
+	unfinished  bool // whether grading took too long, or the compiler for its language cannot run
 }
 
 // points returns the text of the column with the row's total points.
 func (r *Row) points() string {
-	switch {
-	case r.unfinished:
+	if r.unfinished {
 		return course.HeldMark
-	case r.held():
-		return strconv.Itoa(r.Report.Points()) + course.HeldMark
 	}
 	return strconv.Itoa(r.Report.Points())
 }
@@ -77,7 +62,7 @@ func headings(parts []string, in lang.Language) []string {
 	for _, part := range parts {
 		line = append(line, cmp.Or(texts.PartColumns[part].In(in), part)) // the names of checks are not translated
 	}
-	return append(line, strings.Split(texts.ShareColumns.In(in), "|")...)
+	return line
 }
 
 func (r *Row) name() string { return strings.TrimSpace(r.Student + "  " + r.File) }
@@ -92,8 +77,6 @@ func (r *Row) cells(parts []string) []string {
 	if r.unfinished {
 		clear(cells[2:])
 	}
-
-	cells = append(cells, strconv.Itoa(r.InSolution.Percent), strconv.Itoa(r.InClosest.Percent), r.Closest)
 	if r.Problem != "" {
 		clear(cells[1:])
 	}
@@ -119,19 +102,6 @@ func (r *Row) notes(in lang.Language) []string {
 			notes = append(notes, fmt.Sprintf("%s: %.300s", item.Number, oneLine))
 		}
 	}
-
-	shares := func(s similar.Share, with string) {
-		if s.Percent >= notablePercent {
-			const maxRanges = 12
-			lines := strings.Join(s.Lines[:min(len(s.Lines), maxRanges)], " ")
-			if len(s.Lines) > maxRanges {
-				lines += " …"
-			}
-			notes = append(notes, fmt.Sprintf(texts.Shares.In(in), s.Percent, with, lines))
-		}
-	}
-	shares(r.InSolution, texts.Published.In(in))
-	shares(r.InClosest, r.Closest)
 	return notes
 }
 
@@ -149,8 +119,7 @@ func (t Table) Text(w io.Writer, in lang.Language) error {
 		}
 	}
 
-	legend := texts.Page(texts.AboutShares.In(in))
-	_, err := fmt.Fprintf(w, "%s\n%s\n%s", aligned(lines), legend, report.Printable(notes.String()))
+	_, err := io.WriteString(w, aligned(lines)+report.Printable(notes.String()))
 	return err
 }
 
@@ -189,8 +158,7 @@ func (t Table) CSV(w io.Writer, in lang.Language) error {
 }
 
 // WriteFeedback writes each student's report to the file ID.txt in dir, and creates dir if necessary. If a
-// student has several submissions, it writes the best one, because that one counts. The reports are meant for
-// the students, so they do not mention similar code.
+// student has several submissions, it writes the best one, because that one counts.
 func (t Table) WriteFeedback(dir string, in lang.Language) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return fmt.Errorf("class: %w", err)

@@ -85,7 +85,6 @@ func TestAClass(t *testing.T) {
 	}
 	t.Logf("graded in %s:\n%s", time.Since(start).Round(time.Second), table)
 	table = strings.Join(strings.Fields(table), " ")
-	table = strings.ReplaceAll(table, "?", "") // all of these submissions are copies, so their points are held
 	missing := slices.DeleteFunc(rows, func(row string) bool { return strings.Contains(table, row) })
 	require.Empty(t, missing, "these rows are missing from the table")
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestACourse grades a class as TEACHERS.md describes. Ann and Bob hand in the reference solution and are flagged
-// for copying, and Cy hands in nothing. A later run must grade a changed submission again, and reuse saved results.
+// TestACourse grades a class as TEACHERS.md describes. Ann and Bob hand in the reference solution, and Cy hands in
+// nothing. A later run must grade a changed submission again, and reuse saved results.
 // If the sandbox is requested but unavailable, nothing may be graded.
 func TestACourse(t *testing.T) {
 	testenv.Long(t)
@@ -35,10 +35,8 @@ func TestACourse(t *testing.T) {
 	teacher.workspace = ann.workspace // the results are kept there, and not in the clone
 	flags += " -sandbox none"         // this test runs on every system
 	table := teacher.runs("grade -lab 2A -all " + inbox + flags)
-	// The columns are the total, its four parts (tasks, seeds, mutants and questions), and the percentages of code
-	// shared with the reference and with the student named last. The "?" marks points that are held for review.
-	require.Regexp(t, `\nann +80\? +55 +25 +0 +0 +100 +100 +bob\nbob +80\? +55 +25 +0 +0 +100 +100 +ann\ncy\n`, table)
-	require.Regexp(t, `Shares code \(100%\) with ann: election.go:\d+-\d+`, table)
+	// The columns are the total and its four parts: tasks, seeds, mutants and questions.
+	require.Regexp(t, `\nann +80 +55 +25 +0 +0\nbob +80 +55 +25 +0 +0\ncy\n`, table)
 
 	write(t, bob.workspace, election, []byte("package other"))
 	bob.runs("pack")

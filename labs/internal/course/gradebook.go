@@ -37,8 +37,8 @@ func Weights(timetable string) (weights []Weight, err error) {
 	return weights, nil
 }
 
-// HeldMark follows points that must not count until the teacher has decided on them, as in "85?". The teacher
-// decides by adding a row to decisions.csv. Until then, the student has no grade.
+// HeldMark takes the place of the points if a submission could not be graded. The student has no grade until it
+// has been graded again, or the teacher has entered the points in decisions.csv.
 const HeldMark = "?"
 
 // Gradebook combines all the points of a course into one table, with a heading row and a row for each
@@ -179,7 +179,7 @@ func readPoints(file string, students []string, note func(lang.Text, ...any)) (m
 		case n == 0 && at < 0 && !ok: // the heading row
 		case at < 0:
 			note(texts.NotInClass, file, row[0])
-		case strings.HasSuffix(row[1], HeldMark):
+		case row[1] == HeldMark:
 			points[at] = math.NaN()
 		case !ok:
 			return nil, texts.Errorf(texts.NoPoints, file, row[0]+" "+row[1])

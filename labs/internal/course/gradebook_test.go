@@ -69,19 +69,18 @@ func gradeOfOneLab(t *testing.T, graded, decisions string) (grade string, notes 
 
 const decisionHeadings = "id,assignment,points,penalty\n"
 
-// A teacher's decision can replace the points from grading, or deduct a percentage as a penalty. Points marked with
+// A teacher's decision can replace the points from grading, or deduct a percentage as a penalty. Points given as
 // "?" are held until a decision replaces them. Each case gives the grader's output, the decision (id, assignment,
 // points, penalty), and the resulting grade.
 func TestDecisionsChangeThePointsFromGrading(t *testing.T) {
 	for _, c := range []struct{ name, graded, decision, want string }{
-		{"held points wait for a decision", "b01,100?", "", "held"},
 		{"an unfinished submission is held", "b01,?", "", "held"},
-		{"a second submission does not release a hold", "b01,100?\nb01,20", "", "held"},
-		{"a penalty does not release a hold", "b01,100?", "b01,2A,,20", "held"},
-		{"points release a hold", "b01,100?", "B01,2a,85,,she explained her code", "85.0"},
-		{"a decision can award nothing", "b01,100?", "b01,2A,0", "0.0"},
+		{"a second submission does not release a hold", "b01,?\nb01,20", "", "held"},
+		{"a penalty does not release a hold", "b01,?", "b01,2A,,20", "held"},
+		{"points release a hold", "b01,?", "B01,2a,85,,she explained her code", "85.0"},
+		{"a decision can award nothing", "b01,?", "b01,2A,0", "0.0"},
 		{"a penalty applies to the points from grading", "b01,90", "b01,2A,,20%", "72.0"},
-		{"a penalty applies to the points that were awarded", "b01,100?", "b01,2A,50,10", "45.0"},
+		{"a penalty applies to the points that were awarded", "b01,?", "b01,2A,50,10", "45.0"},
 		{"points can be awarded without a submission", "b01,", "b01,2A,60", "60.0"},
 	} {
 		grade, notes, err := gradeOfOneLab(t, c.graded, decisionHeadings+c.decision)

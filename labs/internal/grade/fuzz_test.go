@@ -6,7 +6,6 @@ import (
 
 	"insideetcd/labs/internal/cutter"
 	"insideetcd/labs/internal/lab"
-	"insideetcd/labs/internal/similar"
 
 	"github.com/stretchr/testify/require"
 )
@@ -35,7 +34,5 @@ func FuzzSubmittedFiles(f *testing.F) {
 		g.notes(Submission{Files: submitted})
 		_, _ = readAnswers(submitted, "answers.json")
 		_, _ = cutter.Empty([]byte(text), []string{"Do"}, "todo")
-		code := similar.Baseline{}.Read(similar.Files{"do.go": []byte(text)})
-		code.In(code)
 	})
 }

@@ -89,13 +89,6 @@ var (
 		"mutant":   {EN: "mutants", ZH: "自己的測試"},
 		"question": {EN: "questions", ZH: "問答"},
 	}
-	ShareColumns = lang.Text{EN: "solution|other|with", ZH: "同解答|同他人|對象"}
-	FileColumn   = lang.Text{EN: "file", ZH: "檔案"}
-	NotesColumn  = lang.Text{EN: "notes", ZH: "備註"}
-	Published    = lang.Text{EN: "a published solution", ZH: "公開的解答"}
-	Shares       = lang.Text{EN: "Shares code (%d%%) with %s: %.400s", ZH: "有%d%%的程式碼與%s相同：%.400s"}
-	AboutShares  = lang.Text{
-		EN: "The last columns show what percentage of the student's code also appears in a published solution, and in the most similar other submission. A question mark after the points means that they are held until you decide. Similar code is not proof of copying, so talk to the student first.",
-		ZH: "最後幾欄是程式碼的重複率：「同解答」是與公開的解答相比，「同他人」是與最相似的另一份作業相比。分數後面帶問號的，表示成績待定，要由你決定。程式碼相似不等於抄襲，建議先向學生了解情況。",
-	}
+	FileColumn  = lang.Text{EN: "file", ZH: "檔案"}
+	NotesColumn = lang.Text{EN: "notes", ZH: "備註"}
 )

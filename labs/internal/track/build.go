@@ -20,7 +20,6 @@ import (
 	"insideetcd/final/node/watchdog"
 	"insideetcd/labs/internal/lab"
 	"insideetcd/labs/internal/sandbox"
-	"insideetcd/labs/internal/similar"
 	"insideetcd/labs/internal/texts"
 )
 
@@ -91,7 +90,7 @@ func nodeLine(tree fs.FS) string {
 
 // Sources returns the language and the source files of a workspace or a submission. It returns an error
 // if the language is not supported, or if there are too many files.
-func (all Languages) Sources(tree fs.FS) (name string, _ similar.Files, _ error) {
+func (all Languages) Sources(tree fs.FS) (name string, _ Files, _ error) {
 	name = nodeLine(tree)
 	l, known := all[name]
 	if !known {
@@ -187,7 +186,7 @@ func (l Language) build(ctx context.Context, level sandbox.Level, dir, home stri
 	}
 
 	// A build that fails may damage the previous result, so forget that result first.
-	if err := write(dir, similar.Files{builtFile: nil}); err != nil {
+	if err := write(dir, Files{builtFile: nil}); err != nil {
 		return Program{}, err
 	}
 	box := sandbox.Box{Dir: dir, ReadOnly: visible, Writable: []string{dir, home}, Compiler: true}
@@ -196,13 +195,13 @@ func (l Language) build(ctx context.Context, level sandbox.Level, dir, home stri
 	}
 	err = compile(ctx, level, box, words)
 	if err == nil && level == sandbox.Trusted {
-		err = write(dir, similar.Files{builtFile: inputs[:]})
+		err = write(dir, Files{builtFile: inputs[:]})
 	}
 	return program, err
 }
 
 // expand replaces the placeholders in a command.
-func (l Language) expand(words []string, dir, runtime string, files similar.Files) (expanded []string) {
+func (l Language) expand(words []string, dir, runtime string, files Files) (expanded []string) {
 	placeholders := strings.NewReplacer("{dir}", dir, "{runtime}", runtime, "{bin}", filepath.Dir(runtime))
 	for _, word := range words {
 		if word != "{sources}" {

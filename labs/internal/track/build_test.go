@@ -7,15 +7,13 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-
-	"insideetcd/labs/internal/similar"
 )
 
 func TestAMissingCompilerSaysWhatToInstall(t *testing.T) {
 	all, err := ReadLanguages("../../..")
 	require.NoError(t, err)
 	dir := t.TempDir()
-	require.NoError(t, write(dir, similar.Files{NodeFile: []byte("java")}))
+	require.NoError(t, write(dir, Files{NodeFile: []byte("java")}))
 	t.Setenv("PATH", dir)
 
 	_, err = all.Local(t.Context(), dir)
@@ -31,14 +29,14 @@ func TestAnEmptyWorkspaceAsksForALanguage(t *testing.T) {
 
 	files, err := sources(os.DirFS(dir), "")
 	require.NoError(t, err)
-	require.Equal(t, similar.Files{NodeFile: []byte("none\n")}, files)
+	require.Equal(t, Files{NodeFile: []byte("none\n")}, files)
 	_, err = Languages{}.Local(t.Context(), dir)
 	require.ErrorContains(t, err, "Write one line in node.txt")
 }
 
 func TestAGoModuleMustHaveTheNameUnderWhichItIsGraded(t *testing.T) {
 	dir := t.TempDir()
-	require.NoError(t, write(dir, similar.Files{NodeFile: []byte("go"), "go.mod": []byte("module mine")}))
+	require.NoError(t, write(dir, Files{NodeFile: []byte("go"), "go.mod": []byte("module mine")}))
 
 	_, err := Languages{}.Local(t.Context(), dir)
 	require.ErrorContains(t, err, "must be named myetcd")
@@ -57,14 +55,14 @@ func TestOnlyAChangeCausesANewBuild(t *testing.T) {
 		Build:   []string{"sh", "{sources}"},
 	}}
 	dir := t.TempDir()
-	files := similar.Files{NodeFile: []byte("shell"), "main.sh": []byte("echo >>builds; . ./a.h")}
+	files := Files{NodeFile: []byte("shell"), "main.sh": []byte("echo >>builds; . ./a.h")}
 	require.NoError(t, write(dir, files))
 
 	for _, step := range []struct {
 		header string
 		builds int
 	}{{"true", 1}, {"true", 1}, {"false", 2}, {"false", 3}, {"true", 4}} {
-		require.NoError(t, write(dir, similar.Files{"a.h": []byte(step.header)}))
+		require.NoError(t, write(dir, Files{"a.h": []byte(step.header)}))
 		_, err := all.Local(t.Context(), dir)
 		require.Equal(t, step.header == "true", err == nil, err)
 

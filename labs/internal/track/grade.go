@@ -23,7 +23,6 @@ import (
 	"insideetcd/labs/internal/lab"
 	"insideetcd/labs/internal/report"
 	"insideetcd/labs/internal/sandbox"
-	"insideetcd/labs/internal/similar"
 	"insideetcd/labs/internal/texts"
 )
 
@@ -222,7 +221,7 @@ func mayImport(path string, stage int) bool {
 
 // externalImports returns the packages that the Go files import, other than those in the standard library
 // and in the student's own module. It ignores tests.
-func externalImports(files similar.Files) []string {
+func externalImports(files Files) []string {
 	all := map[string]bool{}
 	for name, text := range files {
 		if !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go") {
@@ -288,7 +287,7 @@ func (g *Grader) createScratch() (err error) {
 func (g *Grader) sharedHome() string { return filepath.Join(g.scratch, "home") }
 
 // build copies the sources into a new folder, and builds them there in the sandbox.
-func (g *Grader) build(ctx context.Context, language string, files similar.Files) (Program, error) {
+func (g *Grader) build(ctx context.Context, language string, files Files) (Program, error) {
 	dir, err := os.MkdirTemp(g.scratch, "")
 	if err != nil {
 		return Program{}, err
@@ -333,7 +332,7 @@ func (g *Grader) downloadModules(ctx context.Context) error {
 // is not visible in the sandbox.
 func (g *Grader) addModule(ctx context.Context, dir string, hasImports bool) error {
 	if !hasImports {
-		return write(dir, similar.Files{"go.mod": []byte(goMod)})
+		return write(dir, Files{"go.mod": []byte(goMod)})
 	}
 	if err := writeGoModule(dir, g.Root); err != nil {
 		return err
@@ -356,34 +355,4 @@ func (g *Grader) addModule(ctx context.Context, dir string, hasImports bool) err
 func (g *Grader) Inputs(tree fs.FS) (string, error) {
 	language, files, _ := g.Languages.Sources(tree) // Grade reports the error
 	return fmt.Sprintf("%v %v %v %q %q", g.Sandbox, g.Key, g.Languages, language, files), nil
-}
-
-// Sources returns the files of a submission that are checked for similarity with other submissions.
-func (g *Grader) Sources(tree fs.FS) (similar.Files, error) {
-	_, files, _ := g.Languages.Sources(tree) // Grade reports the error
-	return files, nil
-}
-
-// Baseline returns what the similarity check needs besides the submissions. The first result is the
-// starter code, which the check ignores because every student has it. The second is the reference solution,
-// together with the packages that it is built on.
-func (g *Grader) Baseline() (similar.Baseline, []similar.Code, error) {
-	given := similar.Files{}
-	for language := range g.Languages {
-		files, _ := starter(g.Root, language) // a language that the teacher has added may have none
-		maps.Copy(given, files)
-	}
-	baseline := similar.NewBaseline(given, nil, nil)
-
-	reference := similar.Files{}
-	for _, folder := range []string{Folder + "/reference", "ch02-raft/paper", "ch01-intro/model"} {
-		files, err := sources(os.DirFS(filepath.Join(g.Root, folder)), ".go")
-		if err != nil {
-			return similar.Baseline{}, nil, err
-		}
-		for name, text := range files {
-			reference[folder+"/"+name] = text
-		}
-	}
-	return baseline, []similar.Code{baseline.Read(reference)}, nil
 }

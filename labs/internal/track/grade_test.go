@@ -8,7 +8,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"insideetcd/labs/internal/report"
-	"insideetcd/labs/internal/similar"
 	"insideetcd/labs/internal/texts"
 )
 
@@ -69,7 +68,7 @@ func TestAModuleThatTheTeacherLacksIsNotTheStudentsFault(t *testing.T) {
 	t.Setenv("GOMODCACHE", t.TempDir())
 	t.Setenv("GOPROXY", "off")
 	g := Grader{Root: "../../..", scratch: t.TempDir()}
-	files := similar.Files{"main.go": []byte(`package main; import _ "insideetcd/ch05-wal-snap/wal"`)}
+	files := Files{"main.go": []byte(`package main; import _ "insideetcd/ch05-wal-snap/wal"`)}
 
 	_, err := g.build(t.Context(), "go", files)
 	require.ErrorContains(t, err, "go mod download")

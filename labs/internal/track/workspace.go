@@ -22,7 +22,6 @@ import (
 
 	"insideetcd/labs/internal/lab"
 	"insideetcd/labs/internal/module"
-	"insideetcd/labs/internal/similar"
 	"insideetcd/labs/internal/texts"
 )
 
@@ -71,7 +70,7 @@ func Find(dir string) string {
 
 // starter returns the starter code that a student receives for the given programming language.
 // A language that a teacher has added may have no starter code.
-func starter(clone, language string) (similar.Files, error) {
+func starter(clone, language string) (Files, error) {
 	files, _ := sources(os.DirFS(filepath.Join(clone, Folder, "starter", language)), "")
 	if language != "go" {
 		return files, nil
@@ -97,7 +96,7 @@ func writeGoModule(dir, clone string) error {
 		return err
 	}
 	mod := fmt.Appendf(nil, "%s\nrequire insideetcd v0.0.0\n\nreplace insideetcd => %q\n", goMod, filepath.ToSlash(clone))
-	return write(dir, similar.Files{"go.mod": mod, "go.sum": sums})
+	return write(dir, Files{"go.mod": mod, "go.sum": sums})
 }
 
 // Start creates a workspace in dir. If dir is already a workspace, Start keeps the student's files and
@@ -142,7 +141,7 @@ func addCommand(dir, clone string) error {
 	}
 
 	_ = os.Remove(filepath.Join(dir, commandFolder)) // older workspaces have an executable with this name
-	return write(dir, similar.Files{
+	return write(dir, Files{
 		"go.work":      []byte(work),
 		"labs/go.mod":  []byte("module insideetcd/labs/workspace\n\ngo 1.26.0\n"),
 		"labs/main.go": main,
@@ -181,8 +180,11 @@ func create(ctx context.Context, dir, language, clone string) error {
 	return nil
 }
 
+// Files maps slash-separated paths to the contents of files.
+type Files map[string][]byte
+
 // write writes files to dir. It rejects any file name that would escape from dir.
-func write(dir string, files similar.Files) error {
+func write(dir string, files Files) error {
 	for name, content := range files {
 		local, err := filepath.Localize(name)
 		if err != nil {
@@ -211,8 +213,8 @@ var toolFolders = []string{"vendor", "venv", "node_modules", "CMakeFiles"}
 
 // sources returns the files in a tree whose names end with one of the suffixes. It skips hidden files
 // and folders, installed libraries, and generated folders such as __pycache__.
-func sources(tree fs.FS, suffixes ...string) (similar.Files, error) {
-	files := similar.Files{}
+func sources(tree fs.FS, suffixes ...string) (Files, error) {
+	files := Files{}
 	size := 0
 	err := fs.WalkDir(tree, ".", func(name string, d fs.DirEntry, err error) error {
 		if err != nil || name == "." {
