@@ -1,4 +1,4 @@
-package capstone
+package tickets
 
 import (
 	"insideetcd/ch01-intro/support/lang"

@@ -1,4 +1,4 @@
-package capstone
+package tickets
 
 import "testing"
 

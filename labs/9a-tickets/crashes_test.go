@@ -1,4 +1,4 @@
-package capstone
+package tickets
 
 import (
 	"fmt"
@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/labs/9a-capstone/office"
+	"insideetcd/labs/9a-tickets/office"
 	"insideetcd/labs/internal/explain"
 	"insideetcd/labs/internal/seeds"
 

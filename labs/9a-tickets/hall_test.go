@@ -1,4 +1,4 @@
-package capstone
+package tickets
 
 import (
 	"context"
@@ -10,7 +10,7 @@ import (
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/labs/9a-capstone/office"
+	"insideetcd/labs/9a-tickets/office"
 	"insideetcd/labs/internal/explain"
 
 	"google.golang.org/grpc"

@@ -1,11 +1,11 @@
-package capstone
+package tickets
 
 import (
 	"testing"
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch08-client/clientv3"
-	"insideetcd/labs/9a-capstone/office"
+	"insideetcd/labs/9a-tickets/office"
 	"insideetcd/labs/internal/explain"
 
 	"github.com/stretchr/testify/require"

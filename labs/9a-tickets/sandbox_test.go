@@ -1,4 +1,4 @@
-package capstone
+package tickets
 
 import (
 	"testing"
@@ -24,7 +24,7 @@ func TestTheClusterFitsIntoTheSandbox(t *testing.T) {
 	root, err := module.Find(".")
 	require.NoError(t, err)
 	options := runner.Options{Sandbox: sandbox.Full}
-	binary, err := runner.Build(t.Context(), overlay.New(root), "labs/9a-capstone", options)
+	binary, err := runner.Build(t.Context(), overlay.New(root), "labs/9a-tickets", options)
 	require.NoError(t, err)
 	defer binary.Close()
 
