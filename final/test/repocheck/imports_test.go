@@ -158,7 +158,7 @@ func violation(importer, imported string, library bool) []string {
 	switch {
 	case to == "" || to == from: // another module, or the same chapter
 		return nil
-	case to == "final" && from == "labs": // the capstone and the track; see TestTheLabsProgramLinksNoServer
+	case to == "final" && from == "labs": // lab 9A and the track; see TestTheLabsProgramLinksNoServer
 		return nil
 	case to == "final" || to == "labs":
 		return broken("nothing imports " + to)
