@@ -1,13 +1,13 @@
-// This program runs the demonstrations for chapter 1, which covers what etcd is for, its data
-// model, and how the code is organized.
+// This program plays the demos of chapter 1, which covers what etcd is for, its data model, and
+// how the code is organized.
 //
-//	go run ./ch01-intro         # take the tour
-//	go run ./ch01-intro list    # list the scenes
+//	go run ./ch01-intro         # play a few demos with narration
+//	go run ./ch01-intro list    # list all demos
 package main
 
 import (
 	"insideetcd/ch01-intro/demo"
-	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch01-intro/support/play"
 )
 
-func main() { scene.Main(demo.Tour, demo.Scenes...) }
+func main() { play.Main(demo.Overview, demo.All...) }

@@ -1,13 +1,13 @@
-// This program runs the demos of chapter 3, which covers the raft library and an application built on
-// it. Each demo is called a scene, and the tour plays several of them with a narration.
+// This program plays the demos of chapter 3, which covers the raft library and an application
+// built on it.
 //
-//	go run ./ch03-etcdraft         play the tour
-//	go run ./ch03-etcdraft list    list the scenes
+//	go run ./ch03-etcdraft         # play a few demos with narration
+//	go run ./ch03-etcdraft list    # list all demos
 package main
 
 import (
-	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch01-intro/support/play"
 	"insideetcd/ch03-etcdraft/demo"
 )
 
-func main() { scene.Main(demo.Tour, demo.Scenes...) }
+func main() { play.Main(demo.Overview, demo.All...) }

@@ -1,12 +1,12 @@
-// This program demonstrates chapter 7, which covers one member, from Raft down to the stores.
+// This program plays the demos of chapter 7, which covers one member, from Raft down to the stores.
 //
-//	go run ./ch07-server         plays the tour
-//	go run ./ch07-server list    lists the individual scenes
+//	go run ./ch07-server         # play a few demos with narration
+//	go run ./ch07-server list    # list all demos
 package main
 
 import (
-	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch01-intro/support/play"
 	"insideetcd/ch07-server/demo"
 )
 
-func main() { scene.Main(demo.Tour, demo.Scenes...) }
+func main() { play.Main(demo.Overview, demo.All...) }

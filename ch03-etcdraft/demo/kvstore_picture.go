@@ -5,13 +5,13 @@ import (
 	"fmt"
 
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch01-intro/support/play"
 	"insideetcd/ch03-etcdraft/demo/script"
 	"insideetcd/ch03-etcdraft/raftexample"
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// A snapshotLog is a Log that remembers what it held just before a snapshot was saved. This lets the scene draw
+// A snapshotLog is a Log that remembers what it held just before a snapshot was saved. This lets the demo draw
 // the log as it was before the snapshot, even though the member has already taken the snapshot by then.
 type snapshotLog struct {
 	raftexample.Log
@@ -19,7 +19,7 @@ type snapshotLog struct {
 }
 
 func (l *snapshotLog) SaveSnapshot(snapshot pb.Snapshot) error {
-	l.before = new(scene.Get(l.Load()))
+	l.before = new(play.Get(l.Load()))
 	return l.Log.SaveSnapshot(snapshot)
 }
 
@@ -29,14 +29,14 @@ func (l *snapshotLog) frame(member *raftexample.Server) map[string]any {
 	memory := map[string]string{}
 	if member != nil {
 		for _, key := range []string{"owner", "x"} {
-			memory[key] = scene.Get(member.Get(background, key)).Value
+			memory[key] = play.Get(member.Get(background, key)).Value
 		}
 		for id, addr := range statusOf(member).Members {
 			memory[fmt.Sprint("S", id)] = addr
 		}
 	}
 
-	saved := scene.Get(l.Load())
+	saved := play.Get(l.Load())
 	if l.before != nil {
 		saved, l.before = *l.before, nil
 	}

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// A Story prints the output of a demonstration. It interleaves explanations, which are in the
+// A Story prints the output of a demo. It interleaves explanations, which are in the
 // user's language, with events, which are not translated.
 type Story struct {
 	Out     io.Writer
@@ -26,8 +26,8 @@ func (s Story) Detail() Story {
 
 const indent = "   "
 
-// Scene starts a new section of the output by printing its headline.
-func (s Story) Scene(headline Text, args ...any) {
+// Title starts a new section of the output by printing its headline.
+func (s Story) Title(headline Text, args ...any) {
 	fmt.Fprintf(s.Out, "\n"+headline.In(s.In)+"\n", args...)
 }
 

@@ -1,7 +1,7 @@
 // Package companion is a web site that shows the book's walks, the code and animated pictures side by side.
 // It is served to a browser on the local machine. A walk is a Markdown page that leads through the code in a
 // series of stops, each of which is about one declaration. A cue is a link in a walk that moves the picture
-// to a particular step of a scene, which is a scripted run of the real code.
+// to a particular step of a demo.
 //
 // A URL consists of a language and the path of a file in the project, as in /en/ch02-raft/book/en/2.2.md.
 // Relative links in the Markdown therefore work unchanged, and the same text serves both here and on a code
@@ -21,8 +21,8 @@
 //	cues.go       adds the picture to a walk; words.go has its labels
 //	raft.go       serves the runs of Raft for chapter 2 and the playground; playground/ executes them
 //	game.go       renders the game "Lose a write"; game/ holds its levels and plays the moves
-//	frames.go     serves the recorded scenes for the other chapters
-//	without.go    adds the variants of a scene in which a bug has been planted
+//	frames.go     serves the recorded demos for the other chapters
+//	without.go    adds the variants of a demo in which a bug has been planted
 //	simulator.go  compiles the Raft simulator to WebAssembly, with or without a planted bug
 //	rules.go      finds the code that implements each rule of the Raft paper
 //	home.go       renders the front door, a map on which a put travels through the lessons
@@ -105,7 +105,7 @@ type companion struct {
 	bridge    func() walk.Bridge
 	comments  func() walk.Comments
 	etcd      etcdSource
-	played    sync.Map // caches the playground.Run of each scene that a walk refers to, by the scene's name
+	played    sync.Map // caches the playground.Run of each demo that a walk refers to, by the demo's name
 
 	compiling sync.Mutex // held while a simulator is being compiled
 	compiled  sync.Map   // holds the content of each file under /static/wasm/, by the file's name
@@ -124,24 +124,57 @@ func New(o Options) http.Handler {
 		comments:  sync.OnceValue(func() walk.Comments { return walk.ReadComments(o.Project) }),
 		etcd:      etcdSource{project: o.Project},
 	}
-
-	mux := http.NewServeMux()
-	first := "/" + o.Language.String() + "/"
-	if o.Cluster != nil {
-		mux.Handle("/members/", o.Cluster)
-	} else if o.Drill != nil {
-		first += "live"
-	} else if o.File != nil {
-		first += "playground?scene=" + fileScene
+	for _, l := range lang.All {
+		c.templates[l] = parseTemplates(l)
+		c.books[l] = sync.OnceValue(func() *book { return readBook(o.Project, l) })
 	}
-	mux.Handle("GET /{$}", http.RedirectHandler(first, http.StatusFound))
+	return guard(c.newMux(), o.Host)
+}
+
+// newMux routes all requests. Each page is served once under the prefix of each language.
+func (c *companion) newMux() *http.ServeMux {
+	mux := http.NewServeMux()
+	mux.Handle("GET /{$}", http.RedirectHandler(c.firstPage(), http.StatusFound))
 	mux.HandleFunc("GET /game", func(w http.ResponseWriter, r *http.Request) {
-		http.Redirect(w, r, "/"+o.Language.String()+r.URL.RequestURI(), http.StatusFound)
+		http.Redirect(w, r, "/"+c.Language.String()+r.URL.RequestURI(), http.StatusFound)
 	})
 	mux.Handle("GET /static/", http.FileServerFS(embedded))
 	mux.HandleFunc("GET /static/wasm/{file}", c.serveCompiled)
 	mux.HandleFunc("POST /compile", c.serveCompile)
+	if c.Cluster != nil {
+		mux.Handle("/members/", c.Cluster)
+	}
+	if c.ShowEtcd {
+		mux.HandleFunc("POST /download", c.serveDownload)
+	}
 
+	for pattern, serve := range c.pageRoutes() {
+		for _, l := range lang.All {
+			mux.HandleFunc("GET /"+l.String()+"/"+pattern, func(w http.ResponseWriter, r *http.Request) {
+				serve(c.newPage(w, r, l))
+			})
+		}
+	}
+	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) { c.newPage(w, r, c.Language).notFound() })
+	return mux
+}
+
+// firstPage returns the address to which the browser is sent first.
+func (c *companion) firstPage() string {
+	home := "/" + c.Language.String() + "/"
+	switch {
+	case c.Cluster != nil:
+		return home
+	case c.Drill != nil:
+		return home + "live"
+	case c.File != nil:
+		return home + "playground?demo=" + fileDemo
+	}
+	return home
+}
+
+// pageRoutes returns the function that serves each page, by the pattern that follows the language prefix.
+func (c *companion) pageRoutes() map[string]func(*page) {
 	routes := map[string]func(*page){
 		"{$}":              c.home,
 		"playground":       c.playground,
@@ -153,29 +186,18 @@ func New(o Options) http.Handler {
 		"run.json":         c.serveRun,
 		"{path...}":        c.file,
 	}
-	if o.ShowEtcd {
-		mux.HandleFunc("POST /download", c.serveDownload)
+	if c.ShowEtcd {
 		routes["etcd/{path...}"] = c.etcdFile
 		routes["lines/{event}"] = c.functionsThatRan
 		routes["lines.json"] = c.serveLines
 	}
-	if o.Drill != nil {
+	if c.Drill != nil {
 		routes["live"] = c.drill
 	}
-	if o.Site {
+	if c.Site {
 		routes["code"] = func(p *page) { p.render(http.StatusOK, "code") }
 	}
-	for _, l := range lang.All {
-		c.templates[l] = parseTemplates(l)
-		c.books[l] = sync.OnceValue(func() *book { return readBook(o.Project, l) })
-		for pattern, serve := range routes {
-			mux.HandleFunc("GET /"+l.String()+"/"+pattern, func(w http.ResponseWriter, r *http.Request) {
-				serve(c.newPage(w, r, l))
-			})
-		}
-	}
-	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) { c.newPage(w, r, o.Language).notFound() })
-	return guard(mux, o.Host)
+	return routes
 }
 
 func parseTemplates(l lang.Language) *template.Template {

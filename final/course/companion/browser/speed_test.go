@@ -39,13 +39,13 @@ const painted = `new Promise(done => requestAnimationFrame(() => {
 	channel.port2.postMessage(0);
 }))`
 
-// BenchmarkADrag jumps between the two ends of each recorded scene, which is the worst case of dragging
+// BenchmarkADrag jumps between the two ends of each recorded demo, which is the worst case of dragging
 // the slider.
 func BenchmarkADrag(bench *testing.B) {
 	b := newTab(bench, pages)
 	var means []float64
-	for _, scene := range recordedScenes(bench) {
-		b.openScene(scene, lang.English)
+	for _, demo := range recordedDemos(bench) {
+		b.openDemo(demo, lang.English)
 		sum := 0.0
 		for range bench.N {
 			sum += eval[float64](b, fmt.Sprintf(painted, "End")) + eval[float64](b, fmt.Sprintf(painted, "Home"))
@@ -53,8 +53,8 @@ func BenchmarkADrag(bench *testing.B) {
 		means = append(means, sum/float64(2*bench.N))
 	}
 	slices.Sort(means)
-	bench.ReportMetric(means[len(means)/2], "ms/median-scene")
-	bench.ReportMetric(means[len(means)-1], "ms/slowest-scene")
+	bench.ReportMetric(means[len(means)/2], "ms/median-demo")
+	bench.ReportMetric(means[len(means)-1], "ms/slowest-demo")
 }
 
 // BenchmarkAStep measures moving through a run of more than 2,000 steps, which has five nodes and 50
@@ -63,7 +63,7 @@ func BenchmarkAStep(bench *testing.B) {
 	var acts []scenario.Act
 	var do []string
 	for i := range 50 {
-		run, err := scenario.NewScene("heartbeat=3 nodes=5").Record(paperengine.Engine{}, acts...)
+		run, err := scenario.NewDemo("heartbeat=3 nodes=5").Record(paperengine.Engine{}, acts...)
 		require.NoError(bench, err)
 		act := scenario.Act{After: run.Steps[run.Start].Moves + 60, Command: fmt.Sprint("propose 3 x=", i)}
 		acts, do = append(acts, act), append(do, fmt.Sprint(act.After, " ", act.Command))

@@ -1,7 +1,7 @@
-// This module runs the home page, which is a tour in which the reader sends a put, watches it in
-// slow motion, kills the leader, and reads the key back. The page shows a map of the cluster, on
-// which the put travels from one station, such as the log or the disk, to the next. A sentence
-// above the map says what is happening.
+// This module runs the home page, on which the reader sends a put, watches it in slow motion, kills
+// the leader, and reads the key back. The page shows a map of the cluster, on which the put travels
+// from one station, such as the log or the disk, to the next. A sentence above the map says
+// what is happening.
 //
 // This module owns the state. home-cluster.js talks to the cluster, home-map.js draws the state,
 // and motion.js animates each change.
@@ -23,7 +23,7 @@ const cluster = hasCluster ? runningCluster : await recordedCluster();
 const suggestedLine = "put greeting hello";
 
 const beginning = {
-  // sentence is the key of the sentence above the map. It also says how far the tour has come.
+  // sentence is the key of the sentence above the map. It also says how far the reader has come.
   sentence: "invite",
   // write is the put that the map shows, and station is how far that put has traveled.
   write: null,
@@ -54,7 +54,7 @@ function linkToLesson(number) {
 // set changes the state and redraws everything.
 function set(change) {
   state = { ...state, ...change };
-  render(html`<${Tour} />`, $("#tour"));
+  render(html`<${Welcome} />`, $("#welcome"));
 }
 
 // show animates a change of the state, and then pauses so that the reader can read the new
@@ -117,7 +117,7 @@ async function perform(action) {
 
 // send runs the command that the reader has typed. Only put and get are allowed.
 async function send() {
-  const line = ($("#tour input")?.value ?? suggestedLine).trim().replace(/^etcdctl +/, "");
+  const line = ($("#welcome input")?.value ?? suggestedLine).trim().replace(/^etcdctl +/, "");
   if (line.startsWith("put ")) return put(line);
   if (!line.startsWith("get ")) throw new Refusal(say("onlyPut"));
 
@@ -262,7 +262,7 @@ function Terminal({ box }) {
   `;
 }
 
-function Tour() {
+function Welcome() {
   const sentence = currentSentence();
 
   function draw(width, height) {
@@ -304,7 +304,7 @@ function offerToContinue() {
 }
 
 offerToContinue();
-$("#tour").replaceChildren();
+$("#welcome").replaceChildren();
 set({});
 cluster.watch(status => {
   latestStatus = status;
