@@ -14,6 +14,7 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch08-client/clientv3"
 	"insideetcd/ch08-client/v3rpc/rpctypes"
+	"insideetcd/final/cmd/cluster/inside"
 	"insideetcd/final/localcluster"
 )
 
@@ -115,7 +116,8 @@ func (c *controller) send(ctx context.Context, cmd command, req request) (reply,
 	firstTraced := slices.IndexFunc(targets, hops.canTrace)
 	target := targets[max(0, firstTraced)]
 
-	result := reply{Member: target.Name, Key: req.key, Value: printableUpTo([]byte(req.value), maxRequestBytes)}
+	value := inside.PrintableUpTo([]byte(req.value), maxRequestBytes)
+	result := reply{Member: target.Name, Key: req.key, Value: value}
 	var output strings.Builder
 	err = hops.withClient(ctx, target, func(ctx context.Context, client *clientv3.Client) (err error) {
 		result.Revision, err = req.call(ctx, client, &output, cmd.in)
@@ -135,7 +137,7 @@ func (c *controller) send(ctx context.Context, cmd command, req request) (reply,
 	result.Output = output.String()
 
 	if cmd.traced && firstTraced >= 0 {
-		t := requestTrace{typed: printable([]byte(cmd.line)), hops: hops.complete(), untraced: hops.untraced}
+		t := requestTrace{typed: inside.Printable([]byte(cmd.line)), hops: hops.complete(), untraced: hops.untraced}
 		c.past.addTrace(t)
 		result.TraceID = t.at()
 	}
@@ -148,7 +150,7 @@ func (c *controller) targets(ctx context.Context, cmd command, req request) ([]*
 	if cmd.member != "" {
 		m := c.cluster.Member(cmd.member)
 		if m == nil || m.State() != localcluster.Running {
-			return nil, fmt.Errorf(notRunning.In(cmd.in), printable([]byte(cmd.member)))
+			return nil, fmt.Errorf(notRunning.In(cmd.in), inside.Printable([]byte(cmd.member)))
 		}
 		return []*localcluster.Member{m}, nil
 	}

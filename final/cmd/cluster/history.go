@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"insideetcd/ch01-intro/ids"
+	"insideetcd/final/cmd/cluster/inside"
 	"insideetcd/final/localcluster"
 )
 
@@ -35,7 +36,7 @@ type member struct {
 	Follows string             `json:"follows"` // the leader, as far as this member knows
 	Commit  uint64             `json:"commit"`
 	Match   uint64             `json:"match"`  // the member's match index, according to the leader
-	Inside  *state             `json:"inside"` // the member's internal state, or nil if it has not reported any
+	Inside  *inside.State      `json:"inside"` // the member's internal state, or nil if it has not reported any
 
 	id ids.ID
 }
@@ -94,7 +95,7 @@ func (m moment) holders(index, term uint64) (names []string) {
 		return nil
 	}
 
-	matches := func(e entry) bool { return e.Index == index && e.Term == term }
+	matches := func(e inside.Entry) bool { return e.Index == index && e.Term == term }
 	for _, one := range m.Members {
 		inLog := one.Inside != nil && slices.ContainsFunc(one.Inside.Entries, matches)
 		if inLog || one.Commit >= index {
@@ -112,7 +113,8 @@ func (m *moment) lookInside(ctx context.Context, c *localcluster.Cluster) {
 	var requests sync.WaitGroup
 	for i := range m.Members {
 		if one := &m.Members[i]; one.responds() {
-			requests.Go(func() { one.Inside, codes[i] = getJSON[state](ctx, c.Member(one.Name).ClientURL+statePath) })
+			url := c.Member(one.Name).ClientURL + inside.StatePath
+			requests.Go(func() { one.Inside, codes[i] = getJSON[inside.State](ctx, url) })
 		}
 	}
 	requests.Wait()
@@ -170,7 +172,7 @@ type history struct {
 	traces   []requestTrace
 	lastRead time.Time
 
-	// lastInside maps the name of each member to the last *state that it reported.
+	// lastInside maps the name of each member to the last *inside.State that it reported.
 	lastInside sync.Map
 }
 
@@ -179,8 +181,8 @@ type history struct {
 func (h *history) saveInside(ctx context.Context, m *localcluster.Member) {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
-	if inside, _ := getJSON[state](ctx, m.ClientURL+statePath); inside != nil {
-		h.lastInside.Store(m.Name, inside)
+	if state, _ := getJSON[inside.State](ctx, m.ClientURL+inside.StatePath); state != nil {
+		h.lastInside.Store(m.Name, state)
 	}
 }
 
@@ -224,7 +226,7 @@ func (h *history) add(m moment) {
 		case one.Inside != nil:
 			h.lastInside.Store(one.Name, one.Inside)
 		case isKnown && m.Looked:
-			one.Inside = last.(*state)
+			one.Inside = last.(*inside.State)
 			one.Commit = max(one.Commit, one.Inside.Commit)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"insideetcd/ch01-intro/hop"
 	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/final/cmd/cluster/inside"
 )
 
 // cutOff marks the member with the given number as disconnected, and sets its term. The member follows
@@ -55,8 +56,8 @@ func TestDescribeReportsTheFateOfATracedEntry(t *testing.T) {
 	const index, term = 9, 2
 	m := newMoment(members(term, 1, 1, 1), time.Time{}) // All three members follow m1.
 	m.Members[0].Commit = index
-	m.Members[1].Inside = &state{Entries: []entry{{Index: index, Term: term}}}
-	m.Members[2].Inside = &state{Entries: []entry{{Index: index, Term: term - 1}}} // a different entry
+	m.Members[1].Inside = &inside.State{Entries: []inside.Entry{{Index: index, Term: term}}}
+	m.Members[2].Inside = &inside.State{Entries: []inside.Entry{{Index: index, Term: term - 1}}} // a different entry
 	require.Contains(t, describe(m, index, term, lang.English).Why, "Entry 9 is on the disks of 2 of 3 members.")
 
 	m.Members[0].Role, m.Leader, m.Term = down, "m2", term+1

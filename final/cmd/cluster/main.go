@@ -28,9 +28,9 @@
 // Requests such as "put a 1" take the same path from the terminal and from the browser: request.go parses
 // them, console.go sends them, and trace.go follows them through the members.
 //
-// The live page talks to web.go. Its data comes from inside.go and inside_keys.go, which run within each
-// member and expose its log and its keys. history.go keeps the last minute of that data, strip.go turns it
-// into a timeline, and sentence.go describes it in words.
+// The live page talks to web.go. Its data comes from package inside, which runs within each member.
+// history.go keeps the last minute of that data, strip.go turns it into a timeline, and sentence.go describes
+// it in words.
 package main
 
 import (
@@ -56,6 +56,7 @@ import (
 	"insideetcd/ch01-intro/support/trace/trail"
 	"insideetcd/ch01-intro/version"
 	"insideetcd/ch07-server/etcdserver"
+	"insideetcd/final/cmd/cluster/inside"
 	"insideetcd/final/course/companion"
 	"insideetcd/final/embed"
 	"insideetcd/final/localcluster"
@@ -387,7 +388,7 @@ func runMember(args []string, out io.Writer, withInside bool) int {
 	if withInside {
 		recorder := &trail.Recorder{Member: cfg.Name}
 		cfg.Hop = recorder.Hook
-		cfg.Inside = func(s *etcdserver.EtcdServer) http.Handler { return inside(s, recorder) }
+		cfg.Inside = func(s *etcdserver.EtcdServer) http.Handler { return inside.Handler(s, recorder) }
 	}
 
 	signals := make(chan os.Signal, 1)

@@ -24,6 +24,7 @@ import (
 	"insideetcd/ch01-intro/support/testenv"
 	"insideetcd/ch08-client/clientv3"
 	"insideetcd/ch08-client/v3rpc/rpctypes"
+	"insideetcd/final/cmd/cluster/inside"
 )
 
 // The command starts its members by running its own executable. In a test, that is the test binary, so
@@ -233,7 +234,7 @@ func TestAWebPageCanDoNothingToTheCluster(t *testing.T) {
 	}
 	for _, target := range []string{
 		page + "members/m1/kill", page + "members/console",
-		client + "/v3/kv/range", client + "/debug/inside/trace", client + statePath, peer + "/members/promote/1",
+		client + "/v3/kv/range", client + "/debug/inside/trace", client + inside.StatePath, peer + "/members/promote/1",
 	} {
 		form := http.Request{
 			Method: "POST",

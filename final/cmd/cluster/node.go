@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"insideetcd/ch07-server/membership"
+	"insideetcd/final/cmd/cluster/inside"
 	"insideetcd/final/embed"
 	"insideetcd/final/node"
 	"insideetcd/final/node/cmdline"
@@ -46,7 +47,7 @@ func nodeConfig(flags *embed.Config, program string) serve.Config {
 		Tick:          time.Duration(flags.TickMs) * time.Millisecond,
 		ElectionTicks: int(flags.ElectionMs / flags.TickMs),
 		Inside:        insideNode,
-		InsidePath:    statePath,
+		InsidePath:    inside.StatePath,
 	}
 	for member := range strings.SplitSeq(flags.InitialCluster, ",") {
 		name, url, _ := strings.Cut(member, "=")
@@ -73,16 +74,16 @@ func nodeCommand(program string) *exec.Cmd {
 	return cmd
 }
 
-// insideNode is the HTTP handler for statePath on a member that runs a student's node. Only the node knows
+// insideNode is the HTTP handler for inside.StatePath on a member that runs a student's node. Only the node knows
 // what its log entries contain, so the response holds just the node's status and a few of its keys.
 func insideNode(s *serve.Server, w http.ResponseWriter, r *http.Request) {
 	status := s.NodeStatus()
-	entries := []entry{}
-	for i := max(0, len(status.Terms)-maxEntries); i < len(status.Terms); i++ {
-		entries = append(entries, entry{Index: uint64(status.Snapshot + i + 1), Term: uint64(status.Terms[i])})
+	entries := []inside.Entry{}
+	for i := max(0, len(status.Terms)-inside.MaxEntries); i < len(status.Terms); i++ {
+		entries = append(entries, inside.Entry{Index: uint64(status.Snapshot + i + 1), Term: uint64(status.Terms[i])})
 	}
 
-	respond(w, state{
+	respond(w, inside.State{
 		Role:     status.Role,
 		Term:     uint64(status.Term),
 		Commit:   uint64(status.Commit),
@@ -95,15 +96,15 @@ func insideNode(s *serve.Server, w http.ResponseWriter, r *http.Request) {
 // nodeKeyspace returns the current values of a node's most recently written keys. A node cannot sort keys by
 // modification revision, so nodeKeyspace considers only the first few hundred keys. If the read fails, the
 // result has no keys.
-func nodeKeyspace(ctx context.Context, s *serve.Server) keyspace {
-	found, _ := s.Ask(ctx, node.Request{Op: "range", Key: "\x00", End: "\x00", Limit: 25 * maxKeys, Serializable: true})
+func nodeKeyspace(ctx context.Context, s *serve.Server) inside.Keyspace {
+	found, _ := s.Ask(ctx, node.Request{Op: "range", Key: "\x00", End: "\x00", Limit: 25 * inside.MaxKeys, Serializable: true})
 	slices.SortStableFunc(found.KVs, func(a, b node.KV) int { return cmp.Compare(b.Mod, a.Mod) })
 
-	keys := []key{}
-	for _, kv := range found.KVs[:min(len(found.KVs), maxKeys)] {
-		newest := newValue([]byte(kv.Value), kv.Mod, kv.Version, kv.Create)
-		keys = append(keys, key{Name: printable([]byte(kv.Key)), Values: []value{newest}, Leased: kv.Lease != 0})
+	keys := []inside.Key{}
+	for _, kv := range found.KVs[:min(len(found.KVs), inside.MaxKeys)] {
+		newest := inside.NewValue([]byte(kv.Value), kv.Mod, kv.Version, kv.Create)
+		keys = append(keys, inside.Key{Name: inside.Printable([]byte(kv.Key)), Values: []inside.Value{newest}, Leased: kv.Lease != 0})
 	}
-	from := max(1, found.Revision-maxRevisions+1)
-	return keyspace{From: from, Revision: found.Revision, Count: found.Count, Keys: keys}
+	from := max(1, found.Revision-inside.MaxRevisions+1)
+	return inside.Keyspace{From: from, Revision: found.Revision, Count: found.Count, Keys: keys}
 }

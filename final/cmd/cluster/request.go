@@ -16,6 +16,7 @@ import (
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch08-client/clientv3"
+	"insideetcd/final/cmd/cluster/inside"
 	"insideetcd/final/cmd/etcdctl/console"
 )
 
@@ -80,7 +81,7 @@ func parseRequest(line string, in lang.Language) (request, error) {
 	}
 	allowed, ok := syntaxes[r.kind]
 	if !ok {
-		return r, fmt.Errorf(noRequest.In(in), printable([]byte(r.kind)))
+		return r, fmt.Errorf(noRequest.In(in), inside.Printable([]byte(r.kind)))
 	}
 	if r.kind == "txn" {
 		return parseTxn(line, in)
@@ -89,7 +90,7 @@ func parseRequest(line string, in lang.Language) (request, error) {
 	for _, word := range words {
 		name, _, _ := strings.Cut(word, "=")
 		if strings.HasPrefix(name, "-") && !slices.Contains(allowed.flags, name) {
-			return r, fmt.Errorf(badFlag.In(in), printable([]byte(name)), r.kind, allowed.usage)
+			return r, fmt.Errorf(badFlag.In(in), inside.Printable([]byte(name)), r.kind, allowed.usage)
 		}
 		if word == "--" { // the remaining words are not flags
 			break
@@ -184,7 +185,8 @@ func (r *request) options(extra ...clientv3.OpOption) []clientv3.OpOption {
 // newPrinter returns a printer that escapes control characters. It truncates only keys and values that are too
 // long to have been typed in the browser.
 func newPrinter(out io.Writer) console.Printer {
-	return console.Printer{Out: out, Format: func(data []byte) string { return printableUpTo(data, maxRequestBytes) }}
+	format := func(data []byte) string { return inside.PrintableUpTo(data, maxRequestBytes) }
+	return console.Printer{Out: out, Format: format}
 }
 
 // call sends the request through client, prints the response to out, and returns the store's revision. For a

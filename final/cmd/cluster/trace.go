@@ -15,6 +15,7 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/trace/trail"
 	"insideetcd/ch08-client/clientv3"
+	"insideetcd/final/cmd/cluster/inside"
 	"insideetcd/final/localcluster"
 )
 
@@ -93,7 +94,7 @@ func (c *collector) canTrace(m *localcluster.Member) bool {
 // listen collects a member's trace in the background until ctx is canceled. If listen returns nil, the member
 // has already started tracing.
 func (c *collector) listen(ctx context.Context, m *localcluster.Member) error {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, m.ClientURL+trailPath, nil)
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, m.ClientURL+inside.TrailPath, nil)
 	if err != nil {
 		return err
 	}

@@ -12,6 +12,7 @@ import (
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/trace/trail"
+	"insideetcd/final/cmd/cluster/inside"
 	"insideetcd/final/course/companion"
 	"insideetcd/final/course/companion/game"
 )
@@ -76,7 +77,7 @@ func (h web) status(w http.ResponseWriter, r *http.Request) {
 func (h web) action(w http.ResponseWriter, r *http.Request) {
 	name := r.PathValue("name")
 	if h.cluster.Member(name) == nil {
-		http.Error(w, fmt.Sprintf("there is no member %q", printable([]byte(name))), http.StatusNotFound)
+		http.Error(w, fmt.Sprintf("there is no member %q", inside.Printable([]byte(name))), http.StatusNotFound)
 		return
 	}
 

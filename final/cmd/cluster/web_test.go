@@ -14,6 +14,7 @@ import (
 
 	"insideetcd/ch01-intro/support/testenv"
 	"insideetcd/ch08-client/clientv3"
+	"insideetcd/final/cmd/cluster/inside"
 	"insideetcd/final/course/companion"
 )
 
@@ -105,8 +106,10 @@ func TestTheLivePageWorksWithoutSources(t *testing.T) {
 	told := awaitView(t, page, func(v view) bool {
 		return v.Members[0].Inside != nil && v.Members[0].Inside.Keyspace.Revision >= f.Revision
 	}).Members[0].Inside
-	require.Contains(t, lives(told.Keyspace)[0], fmt.Sprint("<b>@", f.Revision))
-	require.Contains(t, told.Entries, entry{Index: f.Index, Term: f.Term, Text: "put a"})
+	newest := told.Keyspace.Keys[0].Values[0]
+	require.Equal(t, "<b>", newest.Text)
+	require.Equal(t, f.Revision, newest.Revision)
+	require.Contains(t, told.Entries, inside.Entry{Index: f.Index, Term: f.Term, Text: "put a"})
 
 	_, text = call(t, page+"members/console?lang=zh-TW", "rm -rf")
 	require.Contains(t, text, `不支援"rm"`)

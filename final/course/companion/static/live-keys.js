@@ -6,7 +6,7 @@ import { fit, pressable, range, Sized } from "./draw.js";
 import { say, Walk } from "./live-parts.js";
 
 /**
- * See keyspace in final/cmd/cluster/inside_keys.go.
+ * See Keyspace in final/cmd/cluster/inside/keys.go.
  *
  * @typedef {object} Keyspace
  * @property {number} from The first revision on the axis.

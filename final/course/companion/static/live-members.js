@@ -33,7 +33,7 @@ const heartbeatMillis = 1000;
 
 // ownEntries lists the entries that the cluster writes by itself. It maps the text of each to the
 // name under which say() finds its label. The texts come from the function explain in
-// final/cmd/cluster/inside.go.
+// final/cmd/cluster/inside/inside.go.
 const ownEntries = new Map([
   ["conf change", "entryMembers"],
   ["no-op", "entryElected"],

@@ -1,4 +1,6 @@
-package main
+// Package inside lets a member show the cluster command what etcd's APIs do not: the end of its log, the recent
+// history of a few keys, and the steps of a request. Its handlers run within the member, on the client port.
+package inside
 
 import (
 	"context"
@@ -23,20 +25,29 @@ import (
 	"insideetcd/ch07-server/etcdserver"
 )
 
-// These are the URL paths at which a member exposes its internals; see [inside].
+// These are the URL paths at which a member exposes its internals; see [Handler].
 const (
-	statePath = etcdhttp.InsidePath + "state"
-	trailPath = etcdhttp.InsidePath + "trace"
+	StatePath = etcdhttp.InsidePath + "state"
+	TrailPath = etcdhttp.InsidePath + "trace"
 )
 
-// inside returns a handler that runs within a member, and exposes internals that are not available through etcd's
-// APIs. The handler never changes the member's state, and does no work between requests.
-func inside(s *etcdserver.EtcdServer, hops *trail.Recorder) http.Handler {
-	reader := &insideReader{server: s}
+// Handler serves both paths for this project's server. It never changes the member's state, and does no work
+// between requests.
+func Handler(s *etcdserver.EtcdServer, hops *trail.Recorder) http.Handler {
+	reader := &stateReader{server: s}
 	mux := http.NewServeMux()
-	mux.Handle(trailPath, trailHandler(hops))
-	mux.HandleFunc(statePath, func(w http.ResponseWriter, r *http.Request) { respond(w, reader.read(r.Context())) })
+	mux.Handle(TrailPath, trailHandler(hops))
+	mux.Handle(StatePath, StateHandler(reader.read))
 	return mux
+}
+
+// StateHandler returns a handler for [StatePath] that responds with the result of read.
+func StateHandler(read func(context.Context) State) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		w.Header().Set("Cache-Control", "no-store")
+		_ = json.NewEncoder(w).Encode(read(r.Context())) // fails only if the client has disconnected
+	}
 }
 
 // These constants limit how long one trace may last, and how many hops (steps of a request) it may report.
@@ -79,20 +90,20 @@ func trailHandler(r *trail.Recorder) http.Handler {
 	})
 }
 
-// A state is what a member reports at statePath: its Raft status, the end of its log, and a few keys.
-type state struct {
+// A State is what a member reports at StatePath: its Raft status, the end of its log, and a few keys.
+type State struct {
 	Role     string            `json:"role"`
 	Term     uint64            `json:"term"`
 	Commit   uint64            `json:"commit"`
 	Timer    float64           `json:"timer"`    // the fraction of the election timeout that remains
 	Snapshot uint64            `json:"snapshot"` // the index of the last entry that was compacted
-	Entries  []entry           `json:"entries"`
+	Entries  []Entry           `json:"entries"`
 	Match    map[ids.ID]uint64 `json:"match,omitempty"` // each member's match index; only on the leader
-	Keyspace keyspace          `json:"keyspace"`
+	Keyspace Keyspace          `json:"keyspace"`
 }
 
-// An entry summarizes a Raft entry that is on the member's disk.
-type entry struct {
+// An Entry summarizes a Raft entry that is on the member's disk.
+type Entry struct {
 	Index uint64 `json:"index"`
 	Term  uint64 `json:"term"`
 	Text  string `json:"text"` // a short description, such as "put a"
@@ -107,16 +118,16 @@ var roles = map[raft.StateType]string{
 	raft.StateLeader:       "leader",
 }
 
-// An insideReader collects a member's internal state. Log entries and values can be megabytes long, so
-// the insideReader reuses whatever has not changed since its last read.
-type insideReader struct {
+// A stateReader collects a member's internal state. Log entries and values can be megabytes long, so
+// the stateReader reuses whatever has not changed since its last read.
+type stateReader struct {
 	server *etcdserver.EtcdServer
 	mu     sync.Mutex
-	last   state
+	last   State
 }
 
 // read returns the member's current state.
-func (r *insideReader) read(ctx context.Context) state {
+func (r *stateReader) read(ctx context.Context) State {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	status := r.server.RaftStatus()
@@ -126,7 +137,7 @@ func (r *insideReader) read(ctx context.Context) state {
 	// Read the revision before the log, so that s.Entries includes the entry that created the revision.
 	store := r.server.KV()
 	revision := store.Rev()
-	s := state{
+	s := State{
 		Role:     roles[status.RaftState],
 		Term:     status.Term,
 		Commit:   status.Commit,
@@ -150,23 +161,24 @@ func (r *insideReader) read(ctx context.Context) state {
 	return s
 }
 
-const maxEntries = 40
+// MaxEntries limits the number of entries in a [State].
+const MaxEntries = 40
 
-// lastEntries summarizes the last maxEntries entries of the log. If known already has the summary of an
+// lastEntries summarizes the last MaxEntries entries of the log. If known already has the summary of an
 // entry, lastEntries reuses it instead of decoding the entry again.
-func lastEntries(storage *raft.MemoryStorage, known []entry) []entry {
+func lastEntries(storage *raft.MemoryStorage, known []Entry) []Entry {
 	first, _ := storage.FirstIndex()
 	last, _ := storage.LastIndex()
-	after := max(first-1, last-min(last, maxEntries))
+	after := max(first-1, last-min(last, MaxEntries))
 	saved, _ := storage.EntriesAfter(after) // empty if a compaction has just removed those entries
 
-	entries := []entry{}
-	for _, e := range saved[max(0, len(saved)-maxEntries):] {
-		if i := slices.IndexFunc(known, func(k entry) bool { return k.Index == e.Index && k.Term == e.Term }); i >= 0 {
+	entries := []Entry{}
+	for _, e := range saved[max(0, len(saved)-MaxEntries):] {
+		if i := slices.IndexFunc(known, func(k Entry) bool { return k.Index == e.Index && k.Term == e.Term }); i >= 0 {
 			entries = append(entries, known[i])
 		} else {
 			text, keys := explain(e)
-			entries = append(entries, entry{Index: e.Index, Term: e.Term, Text: text, keys: keys})
+			entries = append(entries, Entry{Index: e.Index, Term: e.Term, Text: text, keys: keys})
 		}
 	}
 	return entries
@@ -190,11 +202,11 @@ func explain(e raftpb.Entry) (text string, keys [][]byte) {
 	case v2 != nil && strings.HasSuffix(v2.Path, "/attributes"): // a starting member publishes its name and URLs
 		return "publish", nil
 	case v2 != nil:
-		return "v2 " + printable([]byte(strings.ToLower(v2.Method)+" "+v2.Path)), nil
+		return "v2 " + Printable([]byte(strings.ToLower(v2.Method)+" "+v2.Path)), nil
 	case r.Put != nil:
-		return "put " + printable(r.Put.Key), [][]byte{r.Put.Key}
+		return "put " + Printable(r.Put.Key), [][]byte{r.Put.Key}
 	case r.DeleteRange != nil:
-		return "del " + printable(r.DeleteRange.Key), [][]byte{r.DeleteRange.Key}
+		return "del " + Printable(r.DeleteRange.Key), [][]byte{r.DeleteRange.Key}
 	case r.Txn != nil:
 		for _, op := range slices.Concat(r.Txn.Success, r.Txn.Failure) {
 			// At most one of the two getters returns a key.
@@ -220,12 +232,12 @@ func nameOf(r *pb.InternalRaftRequest) (name string) {
 // maxTextBytes is the length at which a key or a value is truncated for display.
 const maxTextBytes = 80
 
-// printable returns the beginning of data as text. It escapes any byte that is not part of a printable
+// Printable returns the beginning of data as text. It escapes any byte that is not part of a printable
 // character, for example as \xff.
-func printable(data []byte) string { return printableUpTo(data, maxTextBytes) }
+func Printable(data []byte) string { return PrintableUpTo(data, maxTextBytes) }
 
-// printableUpTo is like [printable], but truncates the text after about limit bytes.
-func printableUpTo(data []byte, limit int) string {
+// PrintableUpTo is like [Printable], but truncates the text after about limit bytes.
+func PrintableUpTo(data []byte, limit int) string {
 	var text strings.Builder
 	for len(data) > 0 && text.Len() < limit {
 		r, size := utf8.DecodeRune(data)

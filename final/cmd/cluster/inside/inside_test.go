@@ -1,4 +1,4 @@
-package main
+package inside
 
 import (
 	"fmt"
@@ -26,7 +26,7 @@ func withMember(t *testing.T, test func(s *etcdserver.EtcdServer, c *clientv3.Cl
 }
 
 // lives returns a line for each key that lists its values, newest first. A dagger marks a deletion.
-func lives(space keyspace) (lines []string) {
+func lives(space Keyspace) (lines []string) {
 	for _, k := range space.Keys {
 		line := k.Name + ":"
 		for _, v := range k.Values {
@@ -49,7 +49,7 @@ func TestAMemberReportsItsLogAndItsKeys(t *testing.T) {
 		do(c.Put(ctx, "a", "2"))
 		do(c.RoleAdd(ctx, "secret"))
 
-		reader := insideReader{server: s}
+		reader := stateReader{server: s}
 		log := reader.read(ctx)
 		var texts []string
 		for _, e := range log.Entries {
@@ -77,24 +77,24 @@ func TestAMemberReportsItsLogAndItsKeys(t *testing.T) {
 // report reuses what the first has already decoded.
 func TestAMembersReportIsLimitedInSize(t *testing.T) {
 	withMember(t, func(s *etcdserver.EtcdServer, c *clientv3.Client, do func(any, error)) {
-		for i := range maxEntries {
+		for i := range MaxEntries {
 			do(c.Put(t.Context(), fmt.Sprint("key", i), ""))
 		}
 		for range 5 {
 			do(c.Put(t.Context(), "large\xff\n", strings.Repeat("x", 1<<20)))
 		}
-		reader := insideReader{server: s}
+		reader := stateReader{server: s}
 		entries := reader.read(t.Context()).Entries
-		require.Len(t, entries, maxEntries)
+		require.Len(t, entries, MaxEntries)
 
 		space := reader.read(t.Context()).Keyspace
-		require.Len(t, space.Keys, maxKeys)
-		require.EqualValues(t, maxEntries+1, space.Count)
-		require.EqualValues(t, maxRevisions, space.Revision-space.From+1)
+		require.Len(t, space.Keys, MaxKeys)
+		require.EqualValues(t, MaxEntries+1, space.Count)
+		require.EqualValues(t, MaxRevisions, space.Revision-space.From+1)
 		require.Equal(t, `large\xff\x0a`, space.Keys[0].Name)
 		require.Equal(t, strings.Repeat("x", maxTextBytes)+"…", space.Keys[0].Values[0].Text)
 
-		isLarge := func(e entry) bool { return strings.HasPrefix(e.Text, "put large") }
+		isLarge := func(e Entry) bool { return strings.HasPrefix(e.Text, "put large") }
 		again := reader.read(t.Context()).Entries
 		first, second := slices.IndexFunc(entries, isLarge), slices.IndexFunc(again, isLarge)
 		require.Same(t, &entries[first].keys[0], &again[second].keys[0], "an entry must be decoded only once")
