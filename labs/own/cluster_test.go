@@ -1,7 +1,9 @@
 package main
 
 import (
+	"encoding/json"
 	"math/rand/v2"
+	"net/http"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -20,7 +22,9 @@ import (
 	"insideetcd/ch01-intro/support/oracle/draw"
 	"insideetcd/ch01-intro/support/testenv"
 	"insideetcd/ch08-client/v3rpc/stub"
+	"insideetcd/final/cmd/cluster/inside"
 	"insideetcd/final/localcluster"
+	"insideetcd/final/node/cmdline"
 )
 
 // TestTheFinale runs three reference nodes as a cluster with real sockets, and tests it with random requests,
@@ -28,9 +32,11 @@ import (
 func TestTheFinale(t *testing.T) {
 	testenv.Long(t)
 	bin := t.TempDir()
-	run(t, clone, "go", "build", "-o", bin, "./final/cmd/cluster", "./labs/own/reference")
-	cluster, reference := filepath.Join(bin, "cluster"), filepath.Join(bin, "reference")
-	member := []string{cluster, "node", reference}
+	reference, host := filepath.Join(bin, "reference"), filepath.Join(bin, "host")
+	run(t, clone, "go", "build", "-o", reference, "./labs/own/reference")
+	run(t, clone, "go", "build", "-o", host, "./final/node/serve")
+	t.Setenv(cmdline.Variable, reference)
+	member := []string{host}
 
 	c, err := localcluster.Start(localcluster.Config{Dir: t.TempDir(), Commands: [][]string{member, member, member}})
 	require.NoError(t, err)
@@ -38,6 +44,16 @@ func TestTheFinale(t *testing.T) {
 	require.NoError(t, c.Healthy(t.Context()))
 
 	t.Run("each response is the model's, or Unimplemented", func(t *testing.T) { compareWithModel(t, c) })
+	t.Run("the web page can look inside", func(t *testing.T) {
+		response, err := http.Get(c.Member("m1").ClientURL + inside.StatePath)
+		require.NoError(t, err)
+		defer response.Body.Close()
+
+		var state inside.State
+		require.NoError(t, json.NewDecoder(response.Body).Decode(&state))
+		require.Positive(t, state.Commit)
+		require.Positive(t, state.Keyspace.Revision)
+	})
 	t.Run("Debian's etcdctl", func(t *testing.T) {
 		etcdctl := func(args ...string) string {
 			program := filepath.Join(filepath.Dir(testenv.Reference(t, "etcdctl")), "etcdctl")
@@ -71,7 +87,12 @@ func TestTheFinale(t *testing.T) {
 
 	c.Close()
 	t.Run("a storm", func(t *testing.T) {
-		output := run(t, t.TempDir(), cluster, "storm", "-node", reference, "-for", "1s", "-seed", "1", "-lang", "en")
+		workspace := t.TempDir()
+		run(t, clone, "go", "run", "./labs", "start", "own", workspace, "-in", "none", "-lang", "en")
+		write(t, workspace, map[string]string{"node.txt": reference})
+		t.Setenv(cmdline.Variable, "") // the labs program must set it
+
+		output := run(t, workspace, "go", "run", "./labs", "cluster", "storm", "-for", "1s", "-seed", "1")
 		require.Contains(t, output, "no violation")
 	})
 }

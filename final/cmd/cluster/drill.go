@@ -116,8 +116,8 @@ func runDrill(ctx context.Context, args []string, in io.Reader, out io.Writer) e
 		return fmt.Errorf(noSuchDrill.In(s.in), name)
 	case runtime.GOOS == "windows":
 		return errors.New(needsUnix.In(s.in))
-	case o.members != 3 || o.node != "" || o.verbose || o.use[1] == useBook || !o.allRun(o.use[1]):
-		return errors.New("a drill needs three members that all run etcd 3.4 or later; it takes neither -node nor -v")
+	case o.members != 3 || o.verbose || o.use[1] == useBook || !o.allRun(o.use[1]):
+		return errors.New("a drill needs three members that all run etcd 3.4 or later; it does not take -v")
 	}
 
 	// If the output is a pipe whose reader has exited, keep running, and clean up as usual.

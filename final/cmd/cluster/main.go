@@ -8,7 +8,6 @@
 //	go run ./final/cmd/cluster -use latest            build and run today's etcd
 //	go run ./final/cmd/cluster -use 2=/usr/bin/etcd   use another etcd as the second member
 //	go run ./final/cmd/cluster -use /usr/bin/etcd     use another etcd as every member
-//	go run ./final/cmd/cluster -node ./mynode         use a student's own etcd (see labs/own)
 //	go run ./final/cmd/cluster storm -for 10m         inject random faults, and check every response
 //	go run ./final/cmd/cluster drill                  list the incidents that you can practice repairing
 //
@@ -21,9 +20,8 @@
 // in a browser.
 //
 // Start reading with main.go. In the terminal, commands.go executes what the user types, and watch.go polls
-// the members for changes. Both print through screen.go, using the texts in words.go. storm.go, drill.go and
-// node.go implement the two subcommands and the -node flag. upstream.go builds the real etcd, and lines.go
-// records which of its lines run.
+// the members for changes. Both print through screen.go, using the texts in words.go. storm.go and drill.go
+// implement the two subcommands. upstream.go builds the real etcd, and lines.go records which of its lines run.
 //
 // Requests such as "put a 1" take the same path from the terminal and from the browser: request.go parses
 // them, console.go sends them, and trace.go follows them through the members.
@@ -46,6 +44,7 @@ import (
 	"os/exec"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -69,9 +68,6 @@ func main() {
 
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	defer stop()
-	if len(os.Args) > 2 && os.Args[1] == "node" {
-		os.Exit(runNode(ctx, os.Args[2], os.Args[3:]))
-	}
 	if len(os.Args) > 1 && os.Args[1] == "storm" {
 		os.Exit(runStorm(ctx, os.Args[2:], os.Stdout))
 	}
@@ -98,8 +94,7 @@ type options struct {
 	open    bool
 	verbose bool
 	use     map[int]string // the programs from -use, by member number
-	node    string
-	flags   []string // extra etcd flags for all members
+	flags   []string       // extra etcd flags for all members
 
 	language lang.Language
 }
@@ -132,6 +127,10 @@ const emulatedVersion = "3.6.14"
 // parse defines the flags that the interactive command and the subcommands have in common, and then
 // parses args. port is the default for -port.
 func parse(fs *flag.FlagSet, args []string, port int, out io.Writer) (o options, err error) {
+	if slices.Contains(args, "-node") {
+		return o, errors.New("-node was removed; run `go run ./labs cluster` in your workspace (see labs/own/README.md)")
+	}
+
 	o.use = map[int]string{}
 	fs.SetOutput(out)
 	fs.IntVar(&o.members, "n", 3, "number of members, from 1 to 9")
@@ -145,8 +144,6 @@ func parse(fs *flag.FlagSet, args []string, port int, out io.Writer) (o options,
 	companion.HostFlag(fs, &o.host)
 	fs.BoolVar(&o.open, "open", false, "open the page in a browser")
 	fs.BoolVar(&o.verbose, "v", false, "show the members' logs")
-	fs.StringVar(&o.node, "node", "",
-		"run this `PROGRAM` as every member; it must speak the protocol of labs/own, and may include arguments")
 	fs.Bool("labs", false, "used by the labs program to separate the flags that you typed from those that it adds")
 	o.language = lang.Preferred()
 	fs.Var(&o.language, "lang", "language: en, zh-CN or zh-TW")
@@ -180,9 +177,6 @@ func parse(fs *flag.FlagSet, args []string, port int, out io.Writer) (o options,
 		for i := 1; i <= o.members; i++ {
 			o.use[i] = cmp.Or(o.use[i], useForAll)
 		}
-	}
-	if o.node != "" && len(o.use) > 0 {
-		return o, errors.New("-node cannot be combined with -use, because a node does not speak etcd's peer protocol")
 	}
 	for i, program := range o.use {
 		isRelease := program == useBook || program == useLatest
@@ -304,7 +298,7 @@ func greet(s *screen, o options, c *localcluster.Cluster, page string, hasSource
 	endpoints := strings.ReplaceAll(strings.Join(c.Endpoints(), ","), "127.0.0.1:", ":") // to fit in 80 columns
 	s.show(fmt.Sprintf(welcome.In(s.in), s.help, endpoints, page, o.goRun()))
 	s.show("")
-	if o.node == "" && len(o.use) < o.members {
+	if len(o.use) < o.members {
 		s.say(emulating, emulatedVersion)
 	}
 	if !hasSources {
@@ -357,8 +351,6 @@ func startCluster(ctx context.Context, o options, s *screen) (c *localcluster.Cl
 // program is the path of the release that has been built, or else of this program's executable.
 func memberCommand(o options, program, dir string, number int) ([]string, error) {
 	switch use := o.use[number]; {
-	case o.node != "":
-		return []string{program, "node", o.node}, nil
 	case use == "":
 		return []string{program, "member", "--emulated-etcd-version=" + emulatedVersion}, nil
 	case use == useBook:

@@ -47,7 +47,7 @@ const (
 func newScreen(out io.Writer, o options) *screen {
 	color := isTerminal(out) && os.Getenv("NO_COLOR") == ""
 	commands := help.In(o.language)
-	if o.node != "" { // a student's node cannot be traced
+	if len(o.use) == o.members { // other programs cannot be traced
 		commands = regexp.MustCompile(`  trace .*\n`).ReplaceAllString(commands, "")
 	}
 

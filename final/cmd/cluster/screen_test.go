@@ -83,11 +83,11 @@ func TestTheListOfCommandsFitsTheScreen(t *testing.T) {
 	}
 }
 
-// When the cluster runs the reader's own node from a lab workspace, the suggested etcdctl command must use -C to
+// When the cluster runs another program from a student's workspace, the suggested etcdctl command must use -C to
 // find the repository. The banner must not offer the trace command.
 func TestTheBannerInAWorkspaceNamesCommandsThatWorkThere(t *testing.T) {
 	var out strings.Builder
-	o := options{root: "/my clone", node: "./mynode"}
+	o := options{root: "/my clone", members: 1, use: map[int]string{1: "./host"}}
 	// The last two arguments, the page's address and whether the sources were found, do not matter here.
 	greet(newScreen(&out, o), o, new(localcluster.Cluster), "", true)
 

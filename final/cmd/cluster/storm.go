@@ -73,7 +73,7 @@ func repeatCommand(args []string, seed uint64) string {
 	words := []string{"go run ./final/cmd/cluster storm"}
 	if i := slices.Index(args, "-labs"); i >= 0 {
 		words[0] = "go run ./labs cluster storm"
-		args = args[:i]
+		args = args[i+1:]
 	}
 
 	hasSeed := false
@@ -94,10 +94,6 @@ func repeatCommand(args []string, seed uint64) string {
 	return strings.Join(words, " ")
 }
 
-// notForNodes lists the faults and clients that a storm cannot use with a student's node, because they
-// need features that the node lacks.
-var notForNodes = []string{"v2", "regrant", "defrag", "backup", "transfer", "replace", "empty-disk"}
-
 // parseStorm parses the flags of the storm command.
 func parseStorm(args []string, out io.Writer) (o options, cfg storm.Config, err error) {
 	var faults []string
@@ -115,11 +111,6 @@ func parseStorm(args []string, out io.Writer) (o options, cfg storm.Config, err 
 	subsetFlag(fs, "clients", &cfg.Clients)
 	o, err = parse(fs, args, 0, out)
 
-	if o.node != "" {
-		isUnsupported := func(name string) bool { return slices.Contains(notForNodes, name) }
-		faults = slices.DeleteFunc(faults, isUnsupported)
-		cfg.Clients = slices.DeleteFunc(cfg.Clients, isUnsupported)
-	}
 	for _, f := range storm.Faults {
 		if slices.Contains(faults, f.Name) {
 			cfg.Faults = append(cfg.Faults, f)

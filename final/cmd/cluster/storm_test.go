@@ -61,6 +61,7 @@ func TestAStormNoticesAWriteThatItDidNotMake(t *testing.T) {
 func TestAStormExplainsWhyItCannotStart(t *testing.T) {
 	for want, args := range map[string][]string{
 		`"flood" is not one of kill,`: {"-faults", "kill,flood"},
+		"go run ./labs cluster":       {"-node", "./mynode"},
 		"start member m2":             {"-use", "2=no-such-program"},
 		"m1: the process ended":       {"-n", "1", "-use", "1=go"},
 	} {
@@ -73,16 +74,16 @@ func TestAStormExplainsWhyItCannotStart(t *testing.T) {
 func TestRepeatCommandKeepsTheSeedAndTheArguments(t *testing.T) {
 	for want, args := range map[string][]string{
 		`-seed=7`:                         {"-seed=7"},
-		`-node ./no-seed -seed 7`:         {"-node", "./no-seed"},
-		`-node "python3 main.py" -seed 7`: {"-node", "python3 main.py"},
-		`"-node=python3 main.py" -seed 7`: {"-node=python3 main.py"},
+		`-use ./no-seed -seed 7`:          {"-use", "./no-seed"},
+		`-use "my etcd" -seed 7`:          {"-use", "my etcd"},
+		`"-use=my etcd" -seed 7`:          {"-use=my etcd"},
 		`-faults "" -clients put -seed 7`: {"-faults", "", "-clients", "put"},
 	} {
 		require.Equal(t, "go run ./final/cmd/cluster storm "+want, repeatCommand(args, 7))
 	}
 
-	// The labs program appends -labs and its own flags to what the user typed. Those must be left out.
-	fromLabs := []string{"-for", "1m", "-labs", "-node", "./mynode"}
+	// The labs program puts its own flags and -labs before what the user typed. Those must be left out.
+	fromLabs := []string{"-use", "./host", "-labs", "-for", "1m"}
 	require.Equal(t, "go run ./labs cluster storm -for 1m -seed 7", repeatCommand(fromLabs, 7))
 }
 

@@ -7,6 +7,9 @@ import (
 	"strings"
 )
 
+// Variable is the environment variable from which the host of a real cluster reads the command line.
+const Variable = "INSIDEETCD_NODE"
+
 // Split splits a node's command line at its spaces, except for those within double quotes.
 // Unlike in a Unix shell, a backslash has no special meaning, so a Windows path needs no escaping.
 func Split(line string) ([]string, error) {

@@ -1,4 +1,4 @@
-package serve
+package main
 
 import (
 	"cmp"
@@ -21,6 +21,7 @@ import (
 	"insideetcd/ch08-client/clientv3/concurrency"
 	"insideetcd/ch08-client/v3rpc/rpctypes"
 	"insideetcd/ch08-client/v3rpc/stub"
+	"insideetcd/final/cmd/cluster/inside"
 	"insideetcd/final/node"
 )
 
@@ -414,8 +415,6 @@ func (s *Server) clientHandler() http.Handler {
 		}
 		fmt.Fprintf(w, "\netcd_server_is_leader %d\n", isLeader)
 	})
-	if s.Inside != nil {
-		mux.HandleFunc(s.InsidePath, func(w http.ResponseWriter, r *http.Request) { s.Inside(s, w, r) })
-	}
+	mux.Handle(inside.StatePath, inside.StateHandler(s.state))
 	return mux
 }

@@ -1,15 +1,4 @@
-// Package serve turns a student's node into a member of a real cluster. It gives the node a real clock,
-// real files and real sockets, and puts etcd's gRPC API in front of it.
-//
-//	etcdctl ─ gRPC ─ api.go, watch.go ─┐                      ┌─ a directory
-//	                                   ├─ serve.go ═ the node ┤
-//	other members ─ HTTP ─ peers.go ───┘                      └─ a timer
-//
-// Everything that requires consensus is up to the node. Whatever can be derived from the node's
-// responses is done here, to spare the student the work. This package forwards requests to the leader,
-// implements the Lock service, computes hashes, handles keys-only reads, and applies the watch options
-// for filters and previous values. It also reports on members and leases, as shared.go explains.
-package serve
+package main
 
 import (
 	"context"
@@ -48,11 +37,6 @@ type Config struct {
 
 	Tick          time.Duration // the time between two ticks
 	ElectionTicks int           // the election timeout, in ticks
-
-	// Inside, if not nil, handles HTTP requests for the path InsidePath on the client port. It lets the
-	// caller expose the member's internal state.
-	Inside     func(*Server, http.ResponseWriter, *http.Request)
-	InsidePath string
 }
 
 // A Member describes one of the members of the cluster.

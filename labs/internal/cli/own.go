@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/final/node/cmdline"
 	"insideetcd/labs/internal/lab"
 	"insideetcd/labs/internal/texts"
 	"insideetcd/labs/internal/track"
@@ -354,6 +355,7 @@ func (o *own) trace(ctx context.Context, args []string) error {
 		if err := os.WriteFile(file, f.Recording, 0o644); err != nil {
 			return err
 		}
+		o.say(texts.Compiling)
 		return o.goRun(ctx, "final/cmd/companion", "-root", o.state.Clone, "-lang", o.in.String(), "-open", file)
 	case *output != "":
 		return o.writeTo(*output, func(w io.Writer) error { return f.WriteHTML(w, o.in) })
@@ -377,7 +379,6 @@ func (p *program) goBuild(ctx context.Context, folder string) (string, error) {
 // goRun builds one of the project's programs and runs it in the current directory. If this process
 // is told to stop, goRun interrupts the program and waits for it to clean up.
 func (o *own) goRun(ctx context.Context, program string, args ...string) error {
-	o.say(texts.Compiling)
 	ctx, stop := signal.NotifyContext(ctx, syscall.SIGTERM, syscall.SIGHUP)
 	defer stop()
 	go stopWithParent(ctx, os.Getppid, stop)
@@ -415,16 +416,40 @@ func (p *program) attach(cmd *exec.Cmd) error {
 	return err
 }
 
-// cluster implements the cluster command, which uses final/cmd/cluster to run the student's program as a
-// cluster of real processes.
+// stormFlags limits a storm to the faults and clients that need only what the stages cover.
+var stormFlags = []string{
+	"-faults=kill,kill-many,pause,partition,cut-link,one-way,slow-link,slow-disk,compact,rolling",
+	"-clients=get,lease,lock,put,txn,watch",
+}
+
+// cluster implements the cluster command, which runs the student's node as a cluster of real processes. The
+// program final/node/serve makes the node look like an etcd, which final/cmd/cluster can then run.
 func (o *own) cluster(ctx context.Context, args []string) error {
+	var first []string
+	switch {
+	case len(args) > 0 && args[0] == "storm":
+		first = append([]string{"storm"}, stormFlags...)
+		args = args[1:]
+	case len(args) > 0 && !strings.HasPrefix(args[0], "-"):
+		o.usage()
+		return errReported
+	}
+
 	program, err := o.languages.Local(ctx, o.root)
 	if err != nil {
 		return err
 	}
-	node := `"` + strings.Join(program.Command, `" "`) + `"`
-	args = append(args, "-labs", "-root", o.state.Clone, "-lang", o.in.String(), "-node", node)
-	return o.goRun(ctx, "final/cmd/cluster", args...)
+	if err := os.Setenv(cmdline.Variable, `"`+strings.Join(program.Command, `" "`)+`"`); err != nil {
+		return err
+	}
+
+	o.say(texts.Compiling)
+	host, err := o.goBuild(ctx, "final/node/serve")
+	if err != nil {
+		return err
+	}
+	first = append(first, "-use", host, "-root", o.state.Clone, "-lang", o.in.String(), "-labs")
+	return o.goRun(ctx, "final/cmd/cluster", append(first, args...)...)
 }
 
 // pack implements the pack command, which writes the zip file that a student hands in.
