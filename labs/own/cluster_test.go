@@ -24,7 +24,7 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 	"insideetcd/final/cmd/cluster/inside"
 	"insideetcd/final/localcluster"
-	"insideetcd/final/node/cmdline"
+	"insideetcd/labs/internal/cmdline"
 )
 
 // TestTheFinale runs three reference nodes as a cluster with real sockets, and tests it with random requests,
@@ -34,7 +34,7 @@ func TestTheFinale(t *testing.T) {
 	bin := t.TempDir()
 	reference, host := filepath.Join(bin, "reference"), filepath.Join(bin, "host")
 	run(t, clone, "go", "build", "-o", reference, "./labs/own/reference")
-	run(t, clone, "go", "build", "-o", host, "./final/node/serve")
+	run(t, clone, "go", "build", "-o", host, "./labs/internal/host")
 	t.Setenv(cmdline.Variable, reference)
 	member := []string{host}
 

@@ -11,9 +11,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"insideetcd/ch01-intro/support/testenv"
-	"insideetcd/final/node"
 	"insideetcd/labs/internal/sandbox"
 	"insideetcd/labs/internal/track"
+	"insideetcd/labs/own/node"
 )
 
 // firstSteps holds, for each language, the edits to the starter code that pass the first check. To exercise

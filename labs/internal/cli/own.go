@@ -19,7 +19,7 @@ import (
 	"time"
 
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/final/node/cmdline"
+	"insideetcd/labs/internal/cmdline"
 	"insideetcd/labs/internal/lab"
 	"insideetcd/labs/internal/texts"
 	"insideetcd/labs/internal/track"
@@ -423,7 +423,7 @@ var stormFlags = []string{
 }
 
 // cluster implements the cluster command, which runs the student's node as a cluster of real processes. The
-// program final/node/serve makes the node look like an etcd, which final/cmd/cluster can then run.
+// program labs/internal/host makes the node look like an etcd, which final/cmd/cluster can then run.
 func (o *own) cluster(ctx context.Context, args []string) error {
 	var first []string
 	switch {
@@ -444,7 +444,7 @@ func (o *own) cluster(ctx context.Context, args []string) error {
 	}
 
 	o.say(texts.Compiling)
-	host, err := o.goBuild(ctx, "final/node/serve")
+	host, err := o.goBuild(ctx, "labs/internal/host")
 	if err != nil {
 		return err
 	}

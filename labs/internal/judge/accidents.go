@@ -3,7 +3,7 @@ package judge
 import (
 	"slices"
 
-	"insideetcd/final/node"
+	"insideetcd/labs/own/node"
 )
 
 // Some bugs need several accidents at the same node, such as a snapshot from the leader and then a power failure, or a

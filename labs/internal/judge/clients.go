@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"insideetcd/ch02-raft/sim"
-	"insideetcd/final/node"
+	"insideetcd/labs/own/node"
 )
 
 // never is later than any time in a run.

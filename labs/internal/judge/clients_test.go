@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"insideetcd/final/node"
+	"insideetcd/labs/own/node"
 )
 
 // The operation has already succeeded, and now gets a second response with an error. That is acceptable for a

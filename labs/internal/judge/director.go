@@ -6,7 +6,7 @@ import (
 
 	"insideetcd/ch01-intro/support/trace"
 	"insideetcd/ch02-raft/sim"
-	"insideetcd/final/node"
+	"insideetcd/labs/own/node"
 )
 
 // maxInFlight limits the number of messages in the simulated network.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"insideetcd/final/node"
+	"insideetcd/labs/own/node"
 )
 
 // These are the values for the level field of a [check], which selects the kinds of requests that the

@@ -8,8 +8,8 @@ import (
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch01-intro/api/mvccpb"
-	"insideetcd/final/node"
 	"insideetcd/final/test/consistency"
+	"insideetcd/labs/own/node"
 )
 
 // A history checks the responses that clients receive during a run. It passes successful responses to

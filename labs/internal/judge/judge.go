@@ -1,5 +1,5 @@
 // Package judge tests a student's own etcd, which is any program that speaks the protocol of package
-// final/node. One process of that program is called a node.
+// labs/own/node. One process of that program is called a node.
 //
 // The judge runs a cluster of nodes in chapter 2's simulator, which provides their clocks, network
 // and disks. The judge understands neither the nodes' messages nor their files. Instead it relies on two things

@@ -16,8 +16,8 @@ import (
 
 	"insideetcd/ch01-intro/model"
 	"insideetcd/ch02-raft/sim/record"
-	"insideetcd/final/node"
 	"insideetcd/labs/internal/track"
+	"insideetcd/labs/own/node"
 )
 
 // A misbehavior describes a faulty node, and what the judge should report about it. The node is this test

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"insideetcd/ch02-raft/sim"
-	"insideetcd/final/node"
+	"insideetcd/labs/own/node"
 )
 
 // A lease holds what clients have requested for one lease ID: its grant, and any revocations.

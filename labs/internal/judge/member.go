@@ -9,7 +9,7 @@ import (
 
 	"insideetcd/ch02-raft/sim"
 	"insideetcd/ch05-wal-snap/sim/simdisk"
-	"insideetcd/final/node"
+	"insideetcd/labs/own/node"
 )
 
 // These limits protect the judge from a runaway node. A correct node stays far below them.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"insideetcd/final/node"
+	"insideetcd/labs/own/node"
 )
 
 // noteMoments counts what the node did in response to an event, such as changing its role or installing a snapshot.

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"insideetcd/final/node"
+	"insideetcd/labs/own/node"
 )
 
 // spareProcesses is the number of processes that are started before they are needed. It is enough for a whole cluster.

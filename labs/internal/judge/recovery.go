@@ -4,7 +4,7 @@ import (
 	"math/rand/v2"
 
 	"insideetcd/ch02-raft/sim"
-	"insideetcd/final/node"
+	"insideetcd/labs/own/node"
 )
 
 // checkRecovery runs the second phase of every run. It ends the faults, after which the cluster must provide

@@ -11,7 +11,7 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch02-raft/sim"
 	"insideetcd/ch02-raft/sim/record"
-	"insideetcd/final/node"
+	"insideetcd/labs/own/node"
 )
 
 const (

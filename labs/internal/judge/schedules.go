@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"insideetcd/ch02-raft/sim"
-	"insideetcd/final/node"
+	"insideetcd/labs/own/node"
 )
 
 // A schedule is a script for a requirement that the search cannot check, because it holds only under particular

@@ -3,7 +3,7 @@ package judge
 import (
 	"slices"
 
-	"insideetcd/final/node"
+	"insideetcd/labs/own/node"
 )
 
 // updateStatus stores the status s, which the node reported while handling the event cause. It also checks

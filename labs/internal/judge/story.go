@@ -12,8 +12,8 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/trace"
 	"insideetcd/ch02-raft/sim"
-	"insideetcd/final/node"
 	"insideetcd/labs/internal/track"
+	"insideetcd/labs/own/node"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"insideetcd/final/node"
+	"insideetcd/labs/own/node"
 )
 
 // The excerpt of a failure leaves out the steps that are marked Routine. The last step here responds to request

@@ -27,8 +27,8 @@ import (
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/final/course/overlay"
-	"insideetcd/final/node/watchdog"
 	"insideetcd/labs/internal/sandbox"
+	"insideetcd/labs/internal/watchdog"
 )
 
 // Status is the outcome of running one test or program.

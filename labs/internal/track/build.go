@@ -16,12 +16,12 @@ import (
 	"strings"
 	"time"
 
-	"insideetcd/final/node/cmdline"
-	"insideetcd/final/node/watchdog"
+	"insideetcd/labs/internal/cmdline"
 	"insideetcd/labs/internal/lab"
 	"insideetcd/labs/internal/sandbox"
 	"insideetcd/labs/internal/similar"
 	"insideetcd/labs/internal/texts"
+	"insideetcd/labs/internal/watchdog"
 )
 
 // A Language describes how to build and start nodes that are written in one programming language.

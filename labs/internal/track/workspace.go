@@ -78,12 +78,12 @@ func starter(clone, language string) (similar.Files, error) {
 	}
 
 	// The Go starter code imports this project's package node. Give the student a copy of that package instead.
-	protocol, err := os.ReadFile(filepath.Join(clone, "final", "node", "protocol.go"))
+	protocol, err := os.ReadFile(filepath.Join(clone, Folder, "node", "protocol.go"))
 	if err != nil {
 		return nil, err
 	}
 	files["node/protocol.go"] = protocol
-	files["main.go"] = []byte(strings.Replace(string(files["main.go"]), "insideetcd/final/node", "myetcd/node", 1))
+	files["main.go"] = []byte(strings.Replace(string(files["main.go"]), "insideetcd/labs/own/node", "myetcd/node", 1))
 	return files, nil
 }
 

@@ -21,7 +21,7 @@ func TestStartCreatesNoWorkspaceFromAnIncompleteClone(t *testing.T) {
 	withoutGoSum := fstest.MapFS{
 		"labs/own/starter/go/main.go": {Data: []byte("package main\n")},
 		"labs/own/languages.json":     {Data: []byte(`{"go": {"files": [".go"], "runtime": ["go"], "build": ["go"], "run": ["go"]}}`)},
-		"final/node/protocol.go":      {Data: []byte("package node\n")},
+		"labs/own/node/protocol.go":   {Data: []byte("package node\n")},
 	}
 	require.NoError(t, os.CopyFS(clone, withoutGoSum))
 	workspace := filepath.Join(t.TempDir(), "myetcd")

@@ -6,7 +6,7 @@ import (
 	"hash/crc32"
 
 	"insideetcd/ch02-raft/paper"
-	"insideetcd/final/node"
+	"insideetcd/labs/own/node"
 )
 
 // The node keeps all of its state in one file, with one line for each paper.Save. A line holds a checksum,

@@ -15,7 +15,7 @@ import (
 	"slices"
 
 	"insideetcd/ch02-raft/paper"
-	"insideetcd/final/node"
+	"insideetcd/labs/own/node"
 )
 
 // server implements [node.Node].

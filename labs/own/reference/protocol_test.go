@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"insideetcd/final/node"
+	"insideetcd/labs/own/node"
 )
 
 // examples returns the events and effects that appear as examples in a Markdown file. The test fails if one of

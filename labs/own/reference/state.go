@@ -6,7 +6,7 @@ import (
 
 	"insideetcd/ch01-intro/api/mvccpb"
 	"insideetcd/ch01-intro/model"
-	"insideetcd/final/node"
+	"insideetcd/labs/own/node"
 )
 
 // state is the replicated state machine. Apart from the deadlines of leases, the state is the same on

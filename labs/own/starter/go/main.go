@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 	"log"
 
-	"insideetcd/final/node"
+	"insideetcd/labs/own/node"
 )
 
 // server implements node.Node. See node/protocol.go for what each method means.

@@ -28,7 +28,7 @@ import (
 
 	"insideetcd/ch07-server/membership"
 	"insideetcd/final/embed"
-	"insideetcd/final/node/cmdline"
+	"insideetcd/labs/internal/cmdline"
 )
 
 func main() {

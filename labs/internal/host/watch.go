@@ -13,7 +13,7 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch01-intro/api/mvccpb"
 	"insideetcd/ch08-client/v3rpc/stub"
-	"insideetcd/final/node"
+	"insideetcd/labs/own/node"
 )
 
 // A watchStream holds the watches of one gRPC stream. Each watch is a request to this member's node,

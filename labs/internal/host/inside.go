@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"insideetcd/final/cmd/cluster/inside"
-	"insideetcd/final/node"
+	"insideetcd/labs/own/node"
 )
 
 // state returns what the cluster's web page shows of this member. Only the node knows what its log entries

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/final/node/watchdog"
+	"insideetcd/labs/internal/watchdog"
 )
 
 // Version is the version of the protocol.

@@ -17,7 +17,7 @@ import (
 	clientport "insideetcd/ch07-server/api/serve"
 	"insideetcd/ch08-client/clientv3"
 	"insideetcd/ch08-client/v3rpc/rpctypes"
-	"insideetcd/final/node"
+	"insideetcd/labs/own/node"
 )
 
 // Config describes the member to run.

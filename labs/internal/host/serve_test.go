@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"insideetcd/ch01-intro/support/testenv/loopback"
-	"insideetcd/final/node"
+	"insideetcd/labs/own/node"
 )
 
 // Clusters of real nodes are tested in labs/own.

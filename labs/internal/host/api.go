@@ -22,7 +22,7 @@ import (
 	"insideetcd/ch08-client/v3rpc/rpctypes"
 	"insideetcd/ch08-client/v3rpc/stub"
 	"insideetcd/final/cmd/cluster/inside"
-	"insideetcd/final/node"
+	"insideetcd/labs/own/node"
 )
 
 // api implements the gRPC methods of etcd that the course "Build your own etcd" covers. All other methods

@@ -9,7 +9,7 @@
 //	              {"done":true}
 //
 // Because the host provides everything else, the same program can run under two very different hosts.
-// The judge (labs/internal/judge) gives it a simulated clock, network and disk, and final/node/serve
+// The judge (labs/internal/judge) gives it a simulated clock, network and disk, and labs/internal/host
 // gives it real ones.
 //
 // Start reading with protocol.go, which defines the events and effects and implements the node's side.

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"insideetcd/final/node"
+	"insideetcd/labs/own/node"
 )
 
 // fromHeader is the HTTP header in which a member identifies itself to a peer, as in etcd. The proxies in

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
-	"insideetcd/final/node"
+	"insideetcd/labs/own/node"
 )
 
 // A node does not know the members' client URLs, and its protocol has no way to ask about a lease without
