@@ -174,18 +174,41 @@ func (o *own) hint(_ context.Context, args []string) error {
 	return o.showHint(t, o.state)
 }
 
+// checkOptions holds the settings from the command line of the check command.
+type checkOptions struct {
+	only     string // the name of the only check to run, or ""
+	thorough bool
+	seed     uint64
+	runs     int
+}
+
+// runsOf returns how often to run c, and reports whether that is the small number of a quick check.
+func (opts checkOptions) runsOf(c track.Check) (runs int, isQuick bool) {
+	switch {
+	case opts.runs > 0:
+		return opts.runs, false
+	case opts.thorough:
+		return c.Runs * track.Thorough, false
+	case opts.seed != 0 && opts.only != "": // the student is replaying one failure
+		return 1, false
+	}
+	return c.QuickRuns, true
+}
+
 // check implements the check command, which runs the tests of a stage (see [track.Check]) and stops at the
 // first failure. An argument of the form STAGE/CHECK, such as "own.2/calm", selects a single test.
 func (o *own) check(ctx context.Context, args []string) error {
+	var opts checkOptions
 	set := o.flags("check")
-	thorough := set.Bool("thorough", false, texts.FlagThorough.In(o.in))
-	seed := set.Uint64("seed", 0, texts.FlagSeed.In(o.in))
-	runs := set.Int("runs", 0, texts.FlagRuns.In(o.in))
+	set.BoolVar(&opts.thorough, "thorough", false, texts.FlagThorough.In(o.in))
+	set.Uint64Var(&opts.seed, "seed", 0, texts.FlagSeed.In(o.in))
+	set.IntVar(&opts.runs, "runs", 0, texts.FlagRuns.In(o.in))
 	if err := parse(set, args); err != nil {
 		return err
 	}
 
 	id, only, _ := strings.Cut(set.Arg(0), "/")
+	opts.only = only
 	stage, err := o.stage(id)
 	if err != nil {
 		return err
@@ -204,25 +227,26 @@ func (o *own) check(ctx context.Context, args []string) error {
 
 	trial := track.Trial{
 		Stage:   stage,
-		Seed:    max(1, *seed),
+		Seed:    max(1, opts.seed),
 		Workers: runtime.NumCPU(),
 		Launch:  program.Launch,
 		Shrink:  true,
 		In:      o.in,
 	}
+	return o.runChecks(ctx, t.ID, trial, checks, opts)
+}
+
+// runChecks runs checks of the given stage until one fails, reports the result, and saves the student's progress.
+func (o *own) runChecks(ctx context.Context, stage string, trial track.Trial, checks []track.Check,
+	opts checkOptions,
+) error {
 	differs := "" // describes the first sign that the node is not deterministic
 	var quickRuns, gradedRuns int
 	for _, c := range checks {
-		switch {
-		case *runs > 0:
-			trial.Runs = *runs
-		case *thorough:
-			trial.Runs = c.Runs * track.Thorough
-		case *seed != 0 && only != "": // the student is replaying one failure
-			trial.Runs = 1
-		default:
-			trial.Runs = c.QuickRuns
-			quickRuns += c.QuickRuns
+		runs, isQuick := opts.runsOf(c)
+		trial.Runs = runs
+		if isQuick {
+			quickRuns += runs
 			gradedRuns += c.Runs
 		}
 
@@ -231,7 +255,7 @@ func (o *own) check(ctx context.Context, args []string) error {
 			return err
 		}
 		if v.Failure != nil {
-			return o.failed(t.ID, c.Name, v)
+			return o.failed(stage, c.Name, v)
 		}
 		differs = cmp.Or(differs, v.Differs)
 	}
@@ -243,8 +267,8 @@ func (o *own) check(ctx context.Context, args []string) error {
 	}
 
 	o.state.Failed = ""
-	if only == "" {
-		o.passed(t.ID, *thorough)
+	if opts.only == "" {
+		o.passed(stage, opts.thorough)
 	}
 	return o.state.Write(o.root)
 }
