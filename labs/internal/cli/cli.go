@@ -185,8 +185,9 @@ func (p *program) run(ctx context.Context, dir string, args []string) (err error
 	if errors.Is(err, errOnlyForLabs) {
 		return texts.Errorf(texts.OnlyForLabs, c.name)
 	}
-	if texts.Is(err, texts.FileMissing) && state.FromOtherCommit(state.Clone) {
-		// The file may have been renamed in the clone since the workspace was created.
+	isAboutImport := texts.Is(err, texts.DoesNotBuild) && strings.Contains(err.Error(), "insideetcd/")
+	if (texts.Is(err, texts.FileMissing) || isAboutImport) && state.FromOtherCommit(state.Clone) {
+		// The file or package may have been renamed in the clone since the workspace was created.
 		return errors.New(texts.Page(texts.Of(err, p.in) + "\n" + p.sprintf(texts.Renamed, state.Commit)))
 	}
 	return err

@@ -17,6 +17,7 @@ import (
 	"insideetcd/labs/internal/cutter"
 	"insideetcd/labs/internal/lab"
 	"insideetcd/labs/internal/module"
+	"insideetcd/labs/internal/track"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -305,6 +306,17 @@ func TestAWorkspaceFromAnEarlierCommitGetsAdvice(t *testing.T) {
 		madeAt(commit)
 		require.NotContains(t, l.runs("check"), "renamed")
 	}
+
+	// On the track, only a node that imports the project's packages depends on the clone.
+	judge = lenientJudge{}
+	t.Cleanup(func() { judge = nil })
+	l.workspace = t.TempDir()
+	require.NoError(t, track.Start(t.Context(), l.workspace, "go", lab.State{Clone: l.clone}))
+	require.NoError(t, lab.State{Clone: l.clone, Lab: track.ID, Commit: earlier}.Write(l.workspace))
+	write(t, l.workspace, "main.go", []byte("package main\nvar _ = typo\n"))
+	require.NotContains(t, l.runs("check"), "renamed")
+	write(t, l.workspace, "main.go", []byte("package main\nimport _ \"insideetcd/former\"\n"))
+	isTold("check", "does not build")
 }
 
 // replaces replaces the first occurrence of old in the learner's election.go.
