@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch01-intro/support/play"
 	"insideetcd/ch05-wal-snap/fileutil"
 	"insideetcd/ch05-wal-snap/sim/simdisk"
 )
@@ -146,7 +146,7 @@ func drawSnapshots(story lang.Story) {
 	must(startWithSnapshot(m))
 	story.Draw("own", m.directory(), isOwn)
 
-	db := scene.Get(fileutil.ReadFile(m.disk, dbPath))
+	db := play.Get(fileutil.ReadFile(m.disk, dbPath))
 	sum := sha256.Sum256(db) // "etcdctl snapshot save" appends this checksum too
 	must(m.write("/backup.db", 0, append(db, sum[:]...)))
 	must(m.disk.SyncDir("/"))
@@ -154,7 +154,7 @@ func drawSnapshots(story lang.Story) {
 
 	must(receiveSnapshot(m, 9))
 	story.Draw("received", m.directory(), isReceived)
-	scene.Get(loadSnapshot(m))
+	play.Get(loadSnapshot(m))
 	story.Draw("installed", m.directory(), isInstalled)
 }
 
@@ -252,8 +252,8 @@ var (
 
 var directoryWords = map[string]lang.Text{
 	"hint": {
-		EN: "Step through the scene. Hatched items are unused or deleted.",
-		ZH: "逐步查看這個場景。斜線表示沒用到或已刪除。",
+		EN: "Step through the demo. Hatched items are unused or deleted.",
+		ZH: "逐步查看這個示範。斜線表示沒用到或已刪除。",
 	},
 	"calls":           {EN: "Disk calls", ZH: "磁碟呼叫"},
 	"cut":             {EN: "Power cut after {}", ZH: "{}之後斷電"},

@@ -21,8 +21,8 @@ import (
 	"insideetcd/ch08-client/v3rpc/v3rpctest"
 )
 
-// sceneTimeout keeps a demonstration from hanging if something that it waits for never happens.
-const sceneTimeout = time.Minute
+// demoTimeout keeps a demo from hanging if something that it waits for never happens.
+const demoTimeout = time.Minute
 
 // withV3 starts a member, and calls play with a v3 client for that member. If hook is not nil, the member
 // calls it at each step of a request.
@@ -33,13 +33,13 @@ func withV3(hook hop.Hook, play func(context.Context, *clientv3.Client) error, o
 			return err
 		}
 		defer c.Close()
-		ctx, cancel := context.WithTimeout(context.Background(), sceneTimeout)
+		ctx, cancel := context.WithTimeout(context.Background(), demoTimeout)
 		defer cancel()
 		return play(ctx, c)
 	})
 }
 
-// network is an HTTP transport that lets a demonstration intercept a v2 client's requests. It connects
+// network is an HTTP transport that lets a demo intercept a v2 client's requests. It connects
 // every host name to the same member.
 type network struct {
 	*http.Transport
@@ -68,7 +68,7 @@ func withV2(cfg clientv2.Config, play func(context.Context, clientv2.Client, *ne
 			return err
 		}
 
-		ctx, cancel := context.WithTimeout(context.Background(), sceneTimeout)
+		ctx, cancel := context.WithTimeout(context.Background(), demoTimeout)
 		defer cancel()
 		return play(ctx, c, n)
 	})
@@ -83,7 +83,7 @@ func cut(response *http.Response) {
 // withPair starts a two-member cluster and calls play with its members. Member m1 is the leader, and m2
 // calls hook at each step of a request.
 func withPair(hook hop.Hook, play func(m1, m2 *etcdserver.EtcdServer) error) error {
-	dir, err := os.MkdirTemp("", "ch08-scene-")
+	dir, err := os.MkdirTemp("", "ch08-demo-")
 	if err != nil {
 		return err
 	}
@@ -94,7 +94,7 @@ func withPair(hook hop.Hook, play func(m1, m2 *etcdserver.EtcdServer) error) err
 	first := c.Config(filepath.Join(dir, "m1"), "m1", "m1", "m2")
 	first.InitialElectionTickAdvance = true
 	second := c.Config(filepath.Join(dir, "m2"), "m2", "m1", "m2")
-	second.ElectionTicks = 500 // long enough that m2 never campaigns during the demonstration
+	second.ElectionTicks = 500 // long enough that m2 never campaigns during the demo
 	second.Hop = hook
 
 	m1, err := c.Start(first)

@@ -352,7 +352,7 @@ func startCluster(ctx context.Context, o options, s *screen) (c *localcluster.Cl
 func memberCommand(o options, program, dir string, number int) ([]string, error) {
 	switch use := o.use[number]; {
 	case use == "":
-		return []string{program, "member", "--emulated-etcd-version=" + emulatedVersion}, nil
+		return []string{program, "member", "--enable-v2", "--emulated-etcd-version=" + emulatedVersion}, nil
 	case use == useBook:
 		return bookCommand(program, filepath.Join(dir, fmt.Sprintf("m%d.counters", number)))
 	case use != useLatest:

@@ -11,23 +11,23 @@ import (
 	"insideetcd/final/course/walk"
 )
 
-// Outside the Raft simulator, a scene is a series of named frames, and a cue is a sentence of a walk that shows one
+// Outside the Raft simulator, a demo is a series of named frames, and a cue is a sentence of a walk that shows one
 // of them. If the cue names a planted bug, its frame must differ from the same frame without the bug. Cues for the
 // Raft simulator have a paragraph number, and are skipped.
 func TestAPlantedBugChangesThePicture(t *testing.T) {
 	c := &companion{Options: Options{Project: thisProject()}}
 	walks, err := walk.Read(c.Project, lang.English)
 	require.NoError(t, err)
-	states := func(scene string) map[string]string {
+	states := func(demo string) map[string]string {
 		var picture lang.Picture
-		text, err := c.readFrames(scene)
-		require.NoError(t, err, "a scene is recorded only if a cue refers to it")
+		text, err := c.readFrames(demo)
+		require.NoError(t, err, "a demo is recorded only if a cue refers to it")
 		require.NoError(t, json.Unmarshal(text, &picture))
 		_, err = fs.Stat(embedded, "static/drawings/"+picture.Drawing+".js")
 		require.NoError(t, err)
 		byName := map[string]string{}
 		for _, f := range picture.Frames {
-			require.NotContains(t, byName, f.Name, scene)
+			require.NotContains(t, byName, f.Name, demo)
 			byName[f.Name] = string(f.State)
 		}
 		return byName

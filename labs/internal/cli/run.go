@@ -12,12 +12,12 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// scenes maps each lab to a demo program that exercises the lab's functions, written as the arguments
+// demos maps each lab to a demo that exercises the lab's functions, written as the arguments
 // to `go run`. Lab 9A has no entry, because only its tests start a cluster.
 //
 // The demos are chosen here because the ones in a lab's reading material are often unsuitable. They may
 // call few of the lab's functions.
-var scenes = map[string]string{
+var demos = map[string]string{
 	"1A": "./ch01-intro model",
 	"2A": "./ch02-raft election",
 	"2B": "./ch02-raft replication",
@@ -39,14 +39,14 @@ var scenes = map[string]string{
 	"8B": "./ch08-client lock",
 }
 
-// runRun implements the run command, which runs the lab's demo program on the student's code. Like the
+// runRun implements the run command, which runs the lab's demo on the student's code. Like the
 // check command, it exits with status 0 even if that code fails.
 func runRun(ctx context.Context, p *program) error {
 	l, state, err := p.workspace()
 	if err != nil {
 		return err
 	}
-	scene, ok := scenes[l.ID]
+	demo, ok := demos[l.ID]
 	if !ok {
 		return p.trace(ctx, l, state, l.Hidden.Test)
 	}
@@ -55,9 +55,9 @@ func runRun(ctx context.Context, p *program) error {
 		return err
 	}
 
-	p.say(texts.Running, scene)
+	p.say(texts.Running, demo)
 	limits := runner.Limits{Time: 30 * time.Second}
-	result, err := runner.RunProgram(ctx, o, strings.Fields(scene), limits, "LC_ALL="+p.in.String())
+	result, err := runner.RunProgram(ctx, o, strings.Fields(demo), limits, "LC_ALL="+p.in.String())
 	if refused, ok := errors.AsType[*runner.BuildError](err); ok {
 		p.say(texts.NotBuilt)
 		fmt.Fprintln(p.out, strings.TrimSpace(refused.Output))
