@@ -24,7 +24,7 @@
 // implement the two subcommands. upstream.go builds the real etcd, and lines.go records which of its lines run.
 //
 // Requests such as "put a 1" take the same path from the terminal and from the browser: request.go parses
-// them, console.go sends them, and trace.go follows them through the members.
+// them, console.go sends them, trace.go follows them through the members, and timeline.go lays out their steps.
 //
 // The live page talks to web.go. Its data comes from package inside, which runs within each member.
 // history.go keeps the last minute of that data, strip.go turns it into a timeline, and sentence.go describes

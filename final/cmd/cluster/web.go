@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/trace/trail"
 	"insideetcd/final/cmd/cluster/inside"
 	"insideetcd/final/course/companion"
 	"insideetcd/final/course/companion/game"
@@ -130,7 +129,7 @@ func (h web) moment(w http.ResponseWriter, r *http.Request) {
 	}
 
 	in := languageOf(r)
-	entry := trail.Made(h.past.traceAt(timeOf(r, "traceID")).hops)
+	entry := madeBy(h.past.traceAt(timeOf(r, "traceID")).hops)
 	respond(w, view{
 		moment:   m,
 		Sentence: describe(m, entry.Index, entry.Term, in),
@@ -172,7 +171,7 @@ func (h web) console(w http.ResponseWriter, r *http.Request) {
 
 // A waterfall is the diagram in which the web page shows the steps of a traced request over time.
 type waterfall struct {
-	trail.Timeline
+	timeline
 	At    int64  `json:"at"`
 	Typed string `json:"typed"`
 }
@@ -187,8 +186,8 @@ func (h web) waterfall(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
-	timeline := trail.NewTimeline(t.hops, clusterSize(statuses(r.Context(), h.cluster)), t.untraced, in)
-	respond(w, waterfall{Timeline: timeline, At: t.at(), Typed: t.typed})
+	diagram := newTimeline(t.hops, clusterSize(statuses(r.Context(), h.cluster)), t.untraced, in)
+	respond(w, waterfall{timeline: diagram, At: t.at(), Typed: t.typed})
 }
 
 var (

@@ -1,7 +1,6 @@
 package trail
 
 import (
-	"cmp"
 	"slices"
 
 	"insideetcd/ch01-intro/hop"
@@ -34,18 +33,6 @@ func Follow(hops []hop.Hop, call uint64) []hop.Hop {
 	// The sort is stable because a coarse clock can give several hops the same time.
 	slices.SortStableFunc(hops, func(a, b hop.Hop) int { return a.At.Compare(b.At) })
 	return relevantHops(hops)
-}
-
-// Made examines the hops of one request. It returns the index and term of the request's log entry, and
-// the revision that the request created. Fields that do not apply to the request are 0.
-func Made(hops []hop.Hop) (ids hop.IDs) {
-	for _, h := range hops {
-		ids.Revision = cmp.Or(ids.Revision, h.Revision)
-		if ids.Index == 0 && h.Term != 0 {
-			ids.Index, ids.Term = h.Index, h.Term
-		}
-	}
-	return ids
 }
 
 // relevantHops removes the hops that a request's response does not depend on. For example, every member

@@ -8,12 +8,21 @@ import (
 // Meaning explains what happens at a step, and which goroutine receives the request next.
 func Meaning(step hop.Step) lang.Text { return steps[step].meaning }
 
-// A description holds everything that the [Waterfall] and [Timeline] diagrams need to know about one step.
+// Layers lists the layers of a member, from top to bottom. The client has just one, whose name is empty.
+var Layers = []string{"", "gRPC", "server", "raft", "WAL", "store"}
+
+// Place returns what the diagram on a running cluster's web page needs to know about a step.
+func Place(step hop.Step) (layer, walk string, result lang.Text) {
+	d := steps[step]
+	return d.layer, d.walk, d.result
+}
+
+// A description holds everything that the diagrams need to know about one step.
 type description struct {
 	meaning lang.Text
 	label   lang.Text // the word in the step's box in a Waterfall; empty if no Waterfall shows the step
-	result  lang.Text // note to show in a Timeline once this step is reached; may be empty
-	layer   string    // selects the step's row in a Timeline; one of the names in layers
+	result  lang.Text // note to show on a cluster's web page once this step is reached; may be empty
+	layer   string    // one of the names in Layers
 	walk    string    // ID of the walk (guided reading) that explains the step
 }
 

@@ -6,6 +6,7 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"testing"
@@ -131,4 +132,15 @@ func TestARecorderKeepsABoundedNumberOfHopsWhileItIsOpen(t *testing.T) {
 	end()
 	hook.AtCall(hop.With(context.Background(), 1), hop.Accepted, 0)
 	require.Len(t, hops, 1)
+}
+
+// Every step that a trace can record must refer to an existing walk (a guided reading of the code) and to a
+// known layer.
+func TestEveryHopLeadsToAWalk(t *testing.T) {
+	for step, place := range steps {
+		id, _, _ := strings.Cut(place.walk, "#")
+		walks, _ := filepath.Glob("../../../../ch*/book/en/" + id + ".md")
+		require.Len(t, walks, 1, step)
+		require.Contains(t, Layers, place.layer)
+	}
 }

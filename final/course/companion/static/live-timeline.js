@@ -13,7 +13,7 @@ import { hasSources, say, Walk, walkAt } from "./live-parts.js";
 import * as Server from "./server.js";
 
 /**
- * See waterfall in final/cmd/cluster/web.go, and Timeline in package trail.
+ * See waterfall in final/cmd/cluster/web.go, and timeline.go next to it.
  *
  * @typedef {object} Timeline
  * @property {string} typed The request as the reader typed it.

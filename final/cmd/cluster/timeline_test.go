@@ -1,8 +1,7 @@
-package trail
+package main
 
 import (
 	"fmt"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -29,7 +28,7 @@ func TestTheLeaderDoesNotWaitForTheSlowerFollower(t *testing.T) {
 	hops := hopsOf(`client:sent m2:saving m2:replicated m3:received m1:received m2:saved m3:saved
 		m3:acknowledged m2:committed m1:saved m1:acknowledged client:returned`)
 	// The cluster has 3 members, and none of them is untraced.
-	f := NewTimeline(hops, 3, nil, lang.English)
+	f := newTimeline(hops, 3, nil, lang.English)
 	require.Equal(t, []row{
 		{"client", "", "has the response", "8.2.3a"},
 		{"m2", "raft", "committed: 2 of 3 disks suffice", "2.2#stop4"},
@@ -53,16 +52,5 @@ func TestTheLeaderDoesNotWaitForTheSlowerFollower(t *testing.T) {
 func TestAFollowerGetsNoReplyFromAnotherFollower(t *testing.T) {
 	for _, l := range linksOf(hopsOf(`client:sent m1:received m3:received m1:saved m3:saved m3:acknowledged m1:committed`)) {
 		require.NotEqual(t, "reply", l.Kind)
-	}
-}
-
-// Every step that a trace can record must refer to an existing walk (a guided reading of the code) and to a
-// known layer.
-func TestEveryHopLeadsToAWalk(t *testing.T) {
-	for step, place := range steps {
-		id, _, _ := strings.Cut(place.walk, "#")
-		walks, _ := filepath.Glob("../../../../ch*/book/en/" + id + ".md")
-		require.Len(t, walks, 1, step)
-		require.Contains(t, layers, place.layer)
 	}
 }

@@ -1,4 +1,4 @@
-package trail
+package main
 
 import (
 	"cmp"
@@ -7,12 +7,13 @@ import (
 
 	"insideetcd/ch01-intro/hop"
 	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/ch01-intro/support/trace/trail"
 )
 
-// A Timeline shows the path of a request through a cluster. For each member, the Timeline has one row
-// per layer that the request passed through. Timelines are drawn by
+// A timeline shows the path of a request through a cluster. For each member, the timeline has one row
+// per layer that the request passed through. It is drawn by
 // final/course/companion/static/live-timeline.js.
-type Timeline struct {
+type timeline struct {
 	Index    uint64   `json:"index"` // index of the request's log entry, or 0 if it has none
 	Term     uint64   `json:"term"`
 	Revision int64    `json:"revision"` // revision that the request created, or 0
@@ -39,18 +40,14 @@ type point struct {
 	Walk    string   `json:"walk"`
 }
 
-// A link connects two hops, which are given as indexes into Timeline.Hops.
+// A link connects two hops, which are given as indexes into timeline.Hops.
 type link struct {
 	From int    `json:"from"`
 	To   int    `json:"to"`
 	Kind string `json:"kind"`
 }
 
-// layers lists the names of a member's rows in a [Timeline], from top to bottom. The client has just
-// one row, whose name is empty.
-var layers = []string{"", "gRPC", "server", "raft", "WAL", "store"}
-
-// kinds lists the pairs of steps that a [Timeline] links, and the kind of each link. A "request" or a
+// kinds lists the pairs of steps that a [timeline] links, and the kind of each link. A "request" or a
 // "reply" link leads to another member, whereas the other kinds of links stay within one member.
 var kinds = map[[2]hop.Step]string{
 	{hop.Sent, hop.Returned}:          "wait",
@@ -73,11 +70,11 @@ var (
 	newRevision  = lang.Text{EN: "makes revision %d", ZH: "產生revision %d"}
 )
 
-// NewTimeline lays out the hops that [Follow] returned, for a cluster with the given number of
+// newTimeline lays out the hops that [trail.Follow] returned, for a cluster with the given number of
 // members.
-func NewTimeline(hops []hop.Hop, members int, untraced []string, in lang.Language) Timeline {
-	made := Made(hops)
-	f := Timeline{
+func newTimeline(hops []hop.Hop, members int, untraced []string, in lang.Language) timeline {
+	made := madeBy(hops)
+	f := timeline{
 		Index:    made.Index,
 		Term:     made.Term,
 		Revision: made.Revision,
@@ -88,20 +85,20 @@ func NewTimeline(hops []hop.Hop, members int, untraced []string, in lang.Languag
 
 	passed := map[hop.Step]int{}
 	for _, h := range hops {
-		step := steps[h.Step]
-		at := slices.IndexFunc(f.Rows, func(r row) bool { return r.Member == h.Member && r.Layer == step.layer })
+		layer, walk, result := trail.Place(h.Step)
+		at := slices.IndexFunc(f.Rows, func(r row) bool { return r.Member == h.Member && r.Layer == layer })
 		f.Hops = append(f.Hops, point{
 			Row:     at,
 			Millis:  h.At.Sub(hops[0].At).Seconds() * 1000,
 			Step:    h.Step,
-			Meaning: step.meaning.In(in),
+			Meaning: trail.Meaning(h.Step).In(in),
 			File:    h.File,
 			Line:    h.Line,
-			Walk:    step.walk,
+			Walk:    walk,
 		})
 
 		passed[h.Step]++
-		note := step.result.In(in)
+		note := result.In(in)
 		switch {
 		case h.Step == hop.Committed && passed[hop.Saved] > members/2 && untraced == nil:
 			note = fmt.Sprintf(onDisks.In(in), members/2+1, members)
@@ -111,10 +108,22 @@ func NewTimeline(hops []hop.Hop, members int, untraced []string, in lang.Languag
 			note = fmt.Sprintf(newRevision.In(in), f.Revision)
 		}
 		if note != "" || f.Rows[at].Walk == "" {
-			f.Rows[at].Note, f.Rows[at].Walk = note, step.walk
+			f.Rows[at].Note, f.Rows[at].Walk = note, walk
 		}
 	}
 	return f
+}
+
+// madeBy examines the hops of one request. It returns the index and term of the request's log entry, and
+// the revision that the request created. Fields that do not apply to the request are 0.
+func madeBy(hops []hop.Hop) (ids hop.IDs) {
+	for _, h := range hops {
+		ids.Revision = cmp.Or(ids.Revision, h.Revision)
+		if ids.Index == 0 && h.Term != 0 {
+			ids.Index, ids.Term = h.Index, h.Term
+		}
+	}
+	return ids
 }
 
 // rowsOf returns the timeline rows that are needed to show the hops. The client's row comes first,
@@ -124,11 +133,12 @@ func rowsOf(hops []hop.Hop) (rows []row) {
 	var members []string
 	for _, h := range hops {
 		members = append(members, h.Member)
-		rows = append(rows, row{Member: h.Member, Layer: steps[h.Step].layer})
+		layer, _, _ := trail.Place(h.Step)
+		rows = append(rows, row{Member: h.Member, Layer: layer})
 	}
 
 	order := func(r row) string {
-		return fmt.Sprint(min(slices.Index(members, r.Member), 2), r.Member, slices.Index(layers, r.Layer))
+		return fmt.Sprint(min(slices.Index(members, r.Member), 2), r.Member, slices.Index(trail.Layers, r.Layer))
 	}
 	slices.SortFunc(rows, func(a, b row) int { return cmp.Compare(order(a), order(b)) })
 	return slices.Compact(rows)
