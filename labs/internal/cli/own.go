@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/labs/internal/cmdline"
 	"insideetcd/labs/internal/lab"
 	"insideetcd/labs/internal/texts"
 	"insideetcd/labs/internal/track"
@@ -173,18 +174,41 @@ func (o *own) hint(_ context.Context, args []string) error {
 	return o.showHint(t, o.state)
 }
 
+// checkOptions holds the settings from the command line of the check command.
+type checkOptions struct {
+	only     string // the name of the only check to run, or ""
+	thorough bool
+	seed     uint64
+	runs     int
+}
+
+// runsOf returns how often to run c, and reports whether that is the small number of a quick check.
+func (opts checkOptions) runsOf(c track.Check) (runs int, isQuick bool) {
+	switch {
+	case opts.runs > 0:
+		return opts.runs, false
+	case opts.thorough:
+		return c.Runs * track.Thorough, false
+	case opts.seed != 0 && opts.only != "": // the student is replaying one failure
+		return 1, false
+	}
+	return c.QuickRuns, true
+}
+
 // check implements the check command, which runs the tests of a stage (see [track.Check]) and stops at the
 // first failure. An argument of the form STAGE/CHECK, such as "own.2/calm", selects a single test.
 func (o *own) check(ctx context.Context, args []string) error {
+	var opts checkOptions
 	set := o.flags("check")
-	thorough := set.Bool("thorough", false, texts.FlagThorough.In(o.in))
-	seed := set.Uint64("seed", 0, texts.FlagSeed.In(o.in))
-	runs := set.Int("runs", 0, texts.FlagRuns.In(o.in))
+	set.BoolVar(&opts.thorough, "thorough", false, texts.FlagThorough.In(o.in))
+	set.Uint64Var(&opts.seed, "seed", 0, texts.FlagSeed.In(o.in))
+	set.IntVar(&opts.runs, "runs", 0, texts.FlagRuns.In(o.in))
 	if err := parse(set, args); err != nil {
 		return err
 	}
 
 	id, only, _ := strings.Cut(set.Arg(0), "/")
+	opts.only = only
 	stage, err := o.stage(id)
 	if err != nil {
 		return err
@@ -203,25 +227,26 @@ func (o *own) check(ctx context.Context, args []string) error {
 
 	trial := track.Trial{
 		Stage:   stage,
-		Seed:    max(1, *seed),
+		Seed:    max(1, opts.seed),
 		Workers: runtime.NumCPU(),
 		Launch:  program.Launch,
 		Shrink:  true,
 		In:      o.in,
 	}
+	return o.runChecks(ctx, t.ID, trial, checks, opts)
+}
+
+// runChecks runs checks of the given stage until one fails, reports the result, and saves the student's progress.
+func (o *own) runChecks(ctx context.Context, stage string, trial track.Trial, checks []track.Check,
+	opts checkOptions,
+) error {
 	differs := "" // describes the first sign that the node is not deterministic
 	var quickRuns, gradedRuns int
 	for _, c := range checks {
-		switch {
-		case *runs > 0:
-			trial.Runs = *runs
-		case *thorough:
-			trial.Runs = c.Runs * track.Thorough
-		case *seed != 0 && only != "": // the student is replaying one failure
-			trial.Runs = 1
-		default:
-			trial.Runs = c.QuickRuns
-			quickRuns += c.QuickRuns
+		runs, isQuick := opts.runsOf(c)
+		trial.Runs = runs
+		if isQuick {
+			quickRuns += runs
 			gradedRuns += c.Runs
 		}
 
@@ -230,7 +255,7 @@ func (o *own) check(ctx context.Context, args []string) error {
 			return err
 		}
 		if v.Failure != nil {
-			return o.failed(t.ID, c.Name, v)
+			return o.failed(stage, c.Name, v)
 		}
 		differs = cmp.Or(differs, v.Differs)
 	}
@@ -242,8 +267,8 @@ func (o *own) check(ctx context.Context, args []string) error {
 	}
 
 	o.state.Failed = ""
-	if only == "" {
-		o.passed(t.ID, *thorough)
+	if opts.only == "" {
+		o.passed(stage, opts.thorough)
 	}
 	return o.state.Write(o.root)
 }
@@ -354,6 +379,7 @@ func (o *own) trace(ctx context.Context, args []string) error {
 		if err := os.WriteFile(file, f.Recording, 0o644); err != nil {
 			return err
 		}
+		o.say(texts.Compiling)
 		return o.goRun(ctx, "final/cmd/companion", "-root", o.state.Clone, "-lang", o.in.String(), "-open", file)
 	case *output != "":
 		return o.writeTo(*output, func(w io.Writer) error { return f.WriteHTML(w, o.in) })
@@ -377,7 +403,6 @@ func (p *program) goBuild(ctx context.Context, folder string) (string, error) {
 // goRun builds one of the project's programs and runs it in the current directory. If this process
 // is told to stop, goRun interrupts the program and waits for it to clean up.
 func (o *own) goRun(ctx context.Context, program string, args ...string) error {
-	o.say(texts.Compiling)
 	ctx, stop := signal.NotifyContext(ctx, syscall.SIGTERM, syscall.SIGHUP)
 	defer stop()
 	go stopWithParent(ctx, os.Getppid, stop)
@@ -415,16 +440,40 @@ func (p *program) attach(cmd *exec.Cmd) error {
 	return err
 }
 
-// cluster implements the cluster command, which uses final/cmd/cluster to run the student's program as a
-// cluster of real processes.
+// stormFlags limits a storm to the faults and clients that need only what the stages cover.
+var stormFlags = []string{
+	"-faults=kill,kill-many,pause,partition,cut-link,one-way,slow-link,slow-disk,compact,rolling",
+	"-clients=get,lease,lock,put,txn,watch",
+}
+
+// cluster implements the cluster command, which runs the student's node as a cluster of real processes. The
+// program labs/internal/host makes the node look like an etcd, which final/cmd/cluster can then run.
 func (o *own) cluster(ctx context.Context, args []string) error {
+	var first []string
+	switch {
+	case len(args) > 0 && args[0] == "storm":
+		first = append([]string{"storm"}, stormFlags...)
+		args = args[1:]
+	case len(args) > 0 && !strings.HasPrefix(args[0], "-"):
+		o.usage()
+		return errReported
+	}
+
 	program, err := o.languages.Local(ctx, o.root)
 	if err != nil {
 		return err
 	}
-	node := `"` + strings.Join(program.Command, `" "`) + `"`
-	args = append(args, "-labs", "-root", o.state.Clone, "-lang", o.in.String(), "-node", node)
-	return o.goRun(ctx, "final/cmd/cluster", args...)
+	if err := os.Setenv(cmdline.Variable, `"`+strings.Join(program.Command, `" "`)+`"`); err != nil {
+		return err
+	}
+
+	o.say(texts.Compiling)
+	host, err := o.goBuild(ctx, "labs/internal/host")
+	if err != nil {
+		return err
+	}
+	first = append(first, "-use", host, "-root", o.state.Clone, "-lang", o.in.String(), "-labs")
+	return o.goRun(ctx, "final/cmd/cluster", append(first, args...)...)
 }
 
 // pack implements the pack command, which writes the zip file that a student hands in.
