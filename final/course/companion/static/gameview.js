@@ -272,7 +272,9 @@ function Ending({ bestOf, on }) {
     <div class="desk">
       <p class="goal">${say("moral")}</p>
       <div class="row">
-        <a id="drills" class="button primary" href=${guide("final/course/drill")}>${say("drills")}</a>
+        <a id="drills" class="button primary" href=${guide("final/course/drill")}
+          >${say("drills")}</a
+        >
         <a id="labs" class="button" href=${guide("labs/2a-election")}>${say("labs")}</a>
       </div>
     </div>
