@@ -188,6 +188,7 @@ func (c *companion) part(p *page, w, english walk.Walk, i int, chunk walk.Text) 
 	switch {
 	case i == 0:
 		_, body, _ = strings.Cut(chunk.Markdown, "# "+w.Title+"\n")
+		body = strings.Replace(body, w.Layer, "", 1) // a lesson begins with its story
 		body = answeredAt.ReplaceAllStringFunc(body, func(pointer string) string {
 			return "[" + pointer + "](" + answerOf(pointer) + ")"
 		})

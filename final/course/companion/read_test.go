@@ -90,6 +90,7 @@ func TestEveryLessonHasItsCodeAndItsPicture(t *testing.T) {
 			assert.Equal(t, len(w.Cues), strings.Count(text, `class="cue"`), w.File())
 			assert.NotContains(t, text, "<img", "%s must show only the moving picture, and no still ones", w.File())
 			assert.Contains(t, text, "../labs/", w.File())
+			assert.NotContains(t, page, "go test ./"+w.Chapter, "%s must leave out the table of its layer", w.File())
 		}
 	}
 }
