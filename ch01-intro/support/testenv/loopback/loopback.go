@@ -4,6 +4,7 @@ package loopback
 
 import (
 	"errors"
+	"fmt"
 	"net"
 	"os"
 	"strconv"
@@ -48,7 +49,24 @@ func FreeAddr() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return l.Addr().String(), l.Close()
+	return l.Addr().String(), release(l)
+}
+
+// release closes l, and waits until its port is free. If another goroutine is starting a program, the new
+// process has a copy of the listener for a few milliseconds, during which a server could not use the port.
+func release(l net.Listener) error {
+	if err := l.Close(); err != nil {
+		return err
+	}
+	for range 10000 {
+		conn, _ := net.DialTimeout("tcp", l.Addr().String(), time.Second)
+		if conn == nil {
+			return nil
+		}
+		conn.Close()
+		time.Sleep(time.Millisecond)
+	}
+	return fmt.Errorf("another program has taken %s", l.Addr())
 }
 
 // Free is like [FreeAddr], but fails the test on an error.
