@@ -369,7 +369,13 @@ func (r *runbook) fullDatabase() {
 	r.sh(1, put)
 
 	// Write distinct keys this time, so that a compaction has no history to discard.
-	r.await(1, "while "+put+"$((++key)); do :; done; "+full)
+	r.await(1, "while ((++key)) && "+put+"$key; do :; done; "+full)
+
+	// The database of host 2 must stop growing before its disk is measured. Even a compaction can make it grow, so
+	// compact now. Taking a snapshot then makes the member write everything to the file.
+	const revision = `$(etcdctl --endpoints $ME get first -w fields | awk '/^"Revision"/ { print $3 }')`
+	r.sh(2, "etcdctl --endpoints $ME compact --physical "+revision)
+	r.sh(2, "etcdctl --endpoints $ME snapshot save flushed.db && rm flushed.db")
 
 	// The disk of host 2 has no room for a defragmentation, so the alarm must stay.
 	r.sh(2, "mount -o remount,size=$(($(df --output=used /srv | tail -1) + 1000))k /srv")
