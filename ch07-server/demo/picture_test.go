@@ -35,9 +35,8 @@ func TestTheWaterfallHasThePrintedHops(t *testing.T) {
 		}
 	}
 
-	// Each row is a goroutine: the caller, the Raft node, the Raft loop, the one that saves to disk, or the apply
-	// loop.
-	require.Equal(t, "call call node loop disk loop apply apply apply call", strings.Join(rows, " "))
+	// Each row is a goroutine: the caller, the Raft node, the Raft loop, the save loop, or the apply loop.
+	require.Equal(t, "call call node loop disk disk apply apply apply call", strings.Join(rows, " "))
 	require.Len(t, regexp.MustCompile(`\.go:\d+`).FindAllString(printed, -1), len(w.Hops))
 	require.Regexp(t, w.Code.File+`:\d+  `+regexp.QuoteMeta(w.Code.Function), printed)
 }

@@ -134,7 +134,7 @@ func (s *EtcdServer) reportConfChange(cc raftpb.ConfChange) error {
 // maxSpareEntries limits the capacity of a slice of entries that the applyQueue keeps for reuse.
 const maxSpareEntries = 4096
 
-// An applyQueue carries committed entries from the Raft loop to the apply loop. Adding to the queue
+// An applyQueue carries committed entries from the raftNode to the apply loop. Adding to the queue
 // never blocks. The apply loop takes everything that is waiting as one batch, and the next batch
 // builds up in the meantime. The backpressure in limit_backlog.go keeps the queue from growing forever.
 //
@@ -232,7 +232,7 @@ func (q *applyQueue) take() toApply {
 }
 
 // appliedIndex tracks the index of the last applied entry, and lets goroutines wait for that index
-// to reach a given value. It is used by linearizable reads, by the Raft loop after a membership
+// to reach a given value. It is used by linearizable reads, by the save loop after a membership
 // change, and by a few administrative calls.
 //
 // Invariants:

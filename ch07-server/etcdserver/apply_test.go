@@ -147,17 +147,17 @@ func TestTheRaftLoopWaitsForConfChanges(t *testing.T) {
 	// The fake handler records that wait, and ends it with ErrStopped.
 	entries := m.save(m.join(), raftpb.Entry{}, m.publish())
 	h := &recordingHandler{r: m.r}
-	require.ErrorIs(t, m.r.handle(raft.Ready{CommittedEntries: entries}, h), ErrStopped,
+	require.ErrorIs(t, m.r.handleNow(raft.Ready{CommittedEntries: entries}, h), ErrStopped,
 		"the error of the wait ends the loop")
 	require.Equal(t, []string{"3 entries up to 3 passed on, wait for 1"}, h.waited)
 
 	h = &recordingHandler{r: m.r}
 	entries = append(entries, m.save(raftpb.Entry{}, raftpb.Entry{})...)
-	require.NoError(t, m.r.handle(raft.Ready{CommittedEntries: entries[2:]}, h))
+	require.NoError(t, m.r.handleNow(raft.Ready{CommittedEntries: entries[2:]}, h))
 	require.Len(t, m.r.applyq.take().entries, 2, "entry 3 is not passed on twice")
 	require.Empty(t, h.waited, "no entry changes the members")
 
-	require.NoError(t, m.r.handle(raft.Ready{}, h))
+	require.NoError(t, m.r.handleNow(raft.Ready{}, h))
 	require.Empty(t, m.r.applyq.take().entries)
 	require.Empty(t, h.waited)
 }
@@ -187,7 +187,7 @@ func TestEntriesThatWereCommittedDuringTheSaveAreApplied(t *testing.T) {
 			for i := range entries {
 				entries[i].Index, entries[i].Term = uint64(2+i), manualTerm
 			}
-			require.NoError(t, m.r.handle(raft.Ready{Entries: entries}, &recordingHandler{r: m.r}))
+			require.NoError(t, m.r.handleNow(raft.Ready{Entries: entries}, &recordingHandler{r: m.r}))
 			require.Len(t, m.r.applyq.take().entries, tc.passedOn)
 			require.EqualValues(t, 1+tc.passedOn, m.CommittedIndex(), "invariant 5")
 		})

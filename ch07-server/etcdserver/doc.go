@@ -3,7 +3,7 @@
 //
 // A write starts in package admission, which decides whether the client's request may proceed and
 // encodes it with a unique ID. The server proposes the request to Raft, and the caller waits
-// under that ID. When Raft produces a Ready, the Raft loop appends its entries to the write-ahead
+// under that ID. When Raft produces a Ready, the save loop appends its entries to the write-ahead
 // log with a single fsync (see package durable). An entry that is both committed and saved goes to
 // the apply loop, which has the state machine execute it and then wakes the caller with the result.
 // Heartbeats and reads never wait for the disk. From time to time, a snapshot replaces the older
@@ -21,7 +21,7 @@
 // Start with the path of a request:
 //
 //	propose.go    a put from start to finish, and how its caller waits for the result
-//	raftnode.go   the Raft loop, which handles each Ready in the right order
+//	raftnode.go   the Raft loop and the save loop, which handle each Ready in the right order
 //	apply.go      the apply loop, its queue, and the applied index
 //	read.go       ReadIndex rounds for linearizable reads
 //	v3.go         Range, Txn and the other key-value requests, and alarms
@@ -58,8 +58,8 @@
 // # Goroutines
 //
 //	function              goroutines        what it owns or does
-//	raftNode.run          1                 owns the WAL and Raft's storage; calls Ready and Advance
-//	raftNode.waitFor      at most 1         writes to disk for run, which keeps sending messages
+//	raftNode.run          1                 advances Raft's clock, receives each Ready, and never waits
+//	raftNode.saveLoop     1                 owns the WAL and Raft's storage; finishes each Ready
 //	applyLoop             1                 owns the state machine
 //	linearizableReadLoop  1                 runs ReadIndex rounds
 //	campaignAsOnlyVoter   1, short-lived    starts an election

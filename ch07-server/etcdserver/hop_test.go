@@ -33,8 +33,7 @@ func TestAPutIsTracedFromItsCallToItsResult(t *testing.T) {
 		"testing.tRunner: accepted, proposed",
 		"raft.(*node).run: appended",
 		"etcdserver.(*raftNode).run: saving",
-		"etcdserver.(*raftNode).save: saved",
-		"etcdserver.(*raftNode).run: committed",
+		"etcdserver.(*raftNode).saveLoop: saved, committed",
 		"etcdserver.(*EtcdServer).applyLoop: applying, stored, applied",
 		"testing.tRunner: answered",
 	}, byGoroutine(hops))

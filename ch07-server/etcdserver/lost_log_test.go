@@ -127,7 +127,7 @@ func TestAMemberAnnouncesItselfOnlyAfterItHasSavedALeadersEntry(t *testing.T) {
 			if !isSaved {
 				require.NoError(t, s.r.log.Close()) // This makes the save fail.
 			}
-			err := s.r.handle(raft.Ready{Entries: []raftpb.Entry{{Index: 2, Term: manualTerm}}}, &recordingHandler{})
+			err := s.r.handleNow(raft.Ready{Entries: []raftpb.Entry{{Index: 2, Term: manualTerm}}}, &recordingHandler{})
 			require.Equal(t, isSaved, err == nil, "saving the entry: %v", err)
 			synctest.Wait()
 			require.Equal(t, isSaved, len(node.proposed) == 1, "the announcement depends on the save")

@@ -218,3 +218,8 @@ func crashImage(t testing.TB, cfg ServerConfig) ServerConfig {
 	}))
 	return image
 }
+
+// handleNow does the work of both the Raft loop and the save loop for one Ready, in the calling goroutine.
+func (r *raftNode) handleNow(rd raft.Ready, h raftReadyHandler) error {
+	return r.finish(rd, r.begin(rd, h), h)
+}

@@ -300,7 +300,7 @@ func (r *raftNode) expectsLostEntries(m raftpb.Message) bool {
 // overloaded or its process was paused. If the delay grows, the followers will elect a new leader.
 //
 // The warning uses etcd's wording, which blames the disk. In this server a slow sync does not hold
-// up heartbeats (see raftNode.waitFor), except for those from a sole voter to its learner.
+// up heartbeats (invariant 6 of raftNode), except for those from a sole voter to its learner.
 type heartbeats struct {
 	maxInterval time.Duration        // longest acceptable gap between two heartbeats to one member
 	last        map[uint64]time.Time // when each member was last sent a heartbeat

@@ -89,7 +89,7 @@ func TestPromisesAreDurableBeforeTheyAreSent(t *testing.T) {
 			if tc.leads {
 				role, says = raft.StateLeader, raftpb.MsgApp
 			}
-			require.NoError(t, m.r.handle(raft.Ready{
+			require.NoError(t, m.r.handleNow(raft.Ready{
 				SoftState: &raft.SoftState{RaftState: role}, HardState: raftpb.HardState{Term: manualTerm, Commit: 1},
 			}, &recordingHandler{}))
 			sent := 0
@@ -97,7 +97,7 @@ func TestPromisesAreDurableBeforeTheyAreSent(t *testing.T) {
 
 			// Closing the log makes the next save fail, so only a message that does not wait for it is sent.
 			require.NoError(t, m.r.log.Close())
-			err := m.r.handle(raft.Ready{
+			err := m.r.handleNow(raft.Ready{
 				HardState: tc.state,
 				Entries:   []raftpb.Entry{{Index: 2, Term: manualTerm}},
 				Messages:  []raftpb.Message{{Type: says, To: 2}},
@@ -114,7 +114,7 @@ func TestEntriesThatCannotBeSavedAreNotApplied(t *testing.T) {
 	m := newManualServer(t, quietConfig(t))
 	m.commit(m.join())
 	require.NoError(t, m.r.log.Close())
-	require.Error(t, m.r.handle(raft.Ready{
+	require.Error(t, m.r.handleNow(raft.Ready{
 		Entries:          []raftpb.Entry{{Index: 2, Term: manualTerm}},
 		CommittedEntries: []raftpb.Entry{{Index: 1, Term: manualTerm}, {Index: 2, Term: manualTerm}},
 	}, &recordingHandler{}), "the log is closed")

@@ -13,14 +13,15 @@ import (
 	"insideetcd/ch07-server/apply"
 )
 
-// A put involves three goroutines. This file contains the caller's steps, in the order they happen.
+// A put passes through several goroutines. This file contains the caller's steps, in the order they happen.
 //
 //	caller      Put              wraps the request; from here on, all writes take the same path
 //	            admission.Write  checks the request and encodes it with an ID
 //	            callers.await    registers the ID
 //	            propose          passes the bytes to Raft, after which the caller waits
-//	Raft loop   raftNode.handle  saves the entry and sends it to the followers; once a majority has
-//	                             it, the entry is committed and goes to the apply queue (raftnode.go)
+//	Raft loop   raftNode.begin   sends the entry to the followers (raftnode.go)
+//	save loop   raftNode.finish  saves the entry; once it is both saved and committed, either loop
+//	                             passes it to the apply queue
 //	apply loop  apply            has the state machine execute the entry, and passes the result to
 //	                             the caller that registered the entry's ID (apply.go)
 //	caller      responseOf       extracts the response from that result

@@ -21,6 +21,10 @@ import (
 // A raftNode drives the Raft library (book §7.1). It advances Raft's clock, saves each Ready to disk,
 // passes committed entries to the apply loop, and sends messages to the other members.
 //
+// Two goroutines share this work. The Raft loop does whatever can be done immediately. The save loop
+// then writes the Ready to disk, does the rest, and calls Advance. Meanwhile, the Raft loop keeps the
+// clock ticking and sends the messages of early Readys, such as heartbeats.
+//
 // Invariants:
 //  1. An entry is passed to the apply loop only after it is durable in this member's log. With a
 //     single voter, Raft commits an entry as soon as it is appended, so nothing else would keep an
@@ -52,9 +56,14 @@ type raftNode struct {
 	planner     raft.Planner
 	raftStorage *raft.MemoryStorage // the entries since the last snapshot
 	log         *durable.Log
-	sender      *messageSender
 	lostLog     *lostLogCheck
 	applyq      *applyQueue // committed entries on their way to the apply loop
+
+	toSave       chan plannedReady // has room for one Ready, and Raft never hands out two
+	saveLoopDone chan struct{}
+
+	sendMu sync.Mutex // held by the send method, which both loops call
+	sender *messageSender
 
 	term, lead      atomic.Uint64
 	committedIndex  atomic.Uint64
@@ -106,6 +115,8 @@ func newRaftNode(cfg *ServerConfig, b *bootstrapped, sender *messageSender,
 		sender:        sender,
 		lostLog:       lostLog,
 		applyq:        newApplyQueue(cmp.Or(cfg.MaxWaitingBytes, maxWaitingBytes), cfg.ReqTimeout()),
+		toSave:        make(chan plannedReady, 1),
+		saveLoopDone:  make(chan struct{}),
 		applied:       applied,
 		startCommit:   b.commit,
 		contradicted:  b.contradicted,
@@ -129,51 +140,102 @@ func (r *raftNode) Tick() {
 	}
 }
 
-// run is the Raft loop. It handles each Ready until the node is stopped or a Ready cannot be saved.
+// run is the Raft loop. It advances Raft's clock and begins the work on each Ready, but leaves all
+// waiting to the save loop. It returns when the node is stopped or a Ready cannot be saved.
 func (r *raftNode) run(h raftReadyHandler) {
 	defer close(r.done)
 	defer r.Node.Stop()
 	defer r.ticker.Stop()
+
+	go r.saveLoop(h)
+	defer r.stopSaveLoop()
+
 	for {
 		select {
 		case <-r.ticker.C:
 			r.Tick()
 		case rd := <-r.Ready():
-			err := r.handle(rd, h)
-			if errors.Is(err, ErrStopped) {
-				return
+			plan := r.begin(rd, h)
+			if mustWait(rd, plan) {
+				r.toSave <- plannedReady{rd, plan}
+			} else {
+				r.send(plan.SendAfterSave)
+				r.Advance()
 			}
-			if err != nil {
-				h.fail(err)
-				return
-			}
+		case rd := <-r.EarlyReady():
+			r.begin(rd, h) // an early Ready needs nothing more
+		case <-r.saveLoopDone:
+			return
 		case <-r.stopc:
 			return
 		}
 	}
 }
 
-// handle processes one Ready. The [raft.Planner] divides the work into what may happen immediately
-// and what has to wait until the Ready has been saved.
-func (r *raftNode) handle(rd raft.Ready, h raftReadyHandler) error {
+// begin does the part of a Ready that need not wait for the disk. The [raft.Planner] decides which
+// part that is.
+func (r *raftNode) begin(rd raft.Ready, h raftReadyHandler) raft.Plan {
 	r.report(rd, h)
 	plan := r.planner.Plan(rd)
 	if plan.ConfChange > 0 {
 		r.confChanging <- struct{}{}
-		defer func() { <-r.confChanging }()
 	}
+
 	r.apply(plan.ApplyNow)
 	r.send(plan.SendNow)
+	hop.AtEntries(r.cfg.Hop, hop.Saving, rd.Entries, raft.None)
+	return plan
+}
+
+// mustWait reports whether a Ready has to wait for the disk or for the apply loop. Many Readys, such
+// as those for reads, do not.
+func mustWait(rd raft.Ready, plan raft.Plan) bool {
+	nothingToSave := len(rd.Entries) == 0 && raft.IsEmptyHardState(rd.HardState) && raft.IsEmptySnap(rd.Snapshot)
+	return !nothingToSave || plan.ConfChange > 0
+}
+
+// A plannedReady is a Ready that the Raft loop has begun, and that the save loop has to finish.
+type plannedReady struct {
+	rd   raft.Ready
+	plan raft.Plan
+}
+
+// saveLoop finishes each Ready that the Raft loop passes to it. If one cannot be saved, the member stops.
+func (r *raftNode) saveLoop(h raftReadyHandler) {
+	defer close(r.saveLoopDone)
+	for next := range r.toSave {
+		err := r.finish(next.rd, next.plan, h)
+		if errors.Is(err, ErrStopped) {
+			return
+		}
+		if err != nil {
+			h.fail(err)
+			return
+		}
+	}
+}
+
+// stopSaveLoop lets the save loop finish its current Ready, and waits for it to return.
+func (r *raftNode) stopSaveLoop() {
+	close(r.toSave)
+	<-r.saveLoopDone
+}
+
+// finish saves a Ready, does the work that had to wait for the save, and asks Raft for the next Ready.
+func (r *raftNode) finish(rd raft.Ready, plan raft.Plan, h raftReadyHandler) error {
+	if plan.ConfChange > 0 {
+		defer func() { <-r.confChanging }()
+	}
 
 	database, err := r.holdDatabase(rd.Snapshot)
 	if err != nil {
 		return err
 	}
-	hop.AtEntries(r.cfg.Hop, hop.Saving, rd.Entries, raft.None)
-	if err := r.save(rd, h); err != nil {
+	if err := raft.SaveReady(rd, r.log, r.raftStorage); err != nil {
 		err = fmt.Errorf("etcdserver: cannot write the log, so nothing can be acknowledged any more: %w", err)
 		return errors.Join(err, database.Close())
 	}
+	hop.AtEntries(r.cfg.Hop, hop.Saved, rd.Entries, raft.None)
 	r.lostLog.entrySaved(lastTerm(r.raftStorage))
 
 	if database != nil {
@@ -188,44 +250,12 @@ func (r *raftNode) handle(rd raft.Ready, h raftReadyHandler) error {
 	r.send(plan.SendAfterSave)
 
 	if plan.ConfChange > 0 {
-		if err := r.waitFor(func() error { return h.waitApplied(plan.ConfChange) }, h); err != nil {
+		if err := h.waitApplied(plan.ConfChange); err != nil {
 			return err
 		}
 	}
 	r.Advance()
 	return nil
-}
-
-// waitFor runs work in another goroutine and returns its result. In the meantime it keeps Raft's
-// clock ticking, and sends the messages that need not wait for the disk (invariant 6 of [raftNode]).
-func (r *raftNode) waitFor(work func() error, h raftReadyHandler) error {
-	done := make(chan error, 1)
-	go func() { done <- work() }()
-	for {
-		select {
-		case err := <-done:
-			return err
-		case <-r.ticker.C:
-			r.Tick()
-		case rd := <-r.EarlyReady():
-			r.report(rd, h)
-			r.send(r.planner.Plan(rd).SendNow)
-		}
-	}
-}
-
-// save makes a Ready durable. Many Readys, such as those for reads, contain nothing to save.
-func (r *raftNode) save(rd raft.Ready, h raftReadyHandler) error {
-	if len(rd.Entries) == 0 && raft.IsEmptyHardState(rd.HardState) && raft.IsEmptySnap(rd.Snapshot) {
-		return nil
-	}
-	return r.waitFor(func() error {
-		if err := raft.SaveReady(rd, r.log, r.raftStorage); err != nil {
-			return err
-		}
-		hop.AtEntries(r.cfg.Hop, hop.Saved, rd.Entries, raft.None)
-		return nil
-	}, h)
 }
 
 // committedMeanwhile returns the saved entries that were committed by a quorum of followers while
@@ -293,6 +323,9 @@ func (r *raftNode) apply(committed []raftpb.Entry) {
 // send sends messages to the other members, and keeps track of the highest commit index that it has
 // sent.
 func (r *raftNode) send(messages []raftpb.Message) {
+	r.sendMu.Lock()
+	defer r.sendMu.Unlock()
+
 	for i := range messages {
 		if commit := messages[i].Commit; commit > r.sentCommitIndex.Load() {
 			r.sentCommitIndex.Store(commit)

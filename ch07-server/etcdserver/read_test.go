@@ -237,7 +237,7 @@ func TestTheNewestReadStateIsKept(t *testing.T) {
 
 	m := newManualServer(t, quietConfig(t))
 	ready := raft.Ready{ReadStates: []raft.ReadState{{Index: 7}, {Index: 8}}}
-	require.NoError(t, m.r.handle(ready, &recordingHandler{}))
+	require.NoError(t, m.r.handleNow(ready, &recordingHandler{}))
 	require.EqualValues(t, 8, (<-m.r.readStateC).Index, "the last read state in a Ready must be kept")
 }
 

@@ -207,7 +207,7 @@ func (s *EtcdServer) reportLost(to uint64, status raft.SnapshotStatus) {
 	s.goAttach(func() { s.r.ReportSnapshot(to, status) })
 }
 
-// applySnapshot replaces the entire state with a snapshot from the leader. The Raft loop has already
+// applySnapshot replaces the entire state with a snapshot from the leader. The save loop has already
 // made the snapshot durable: the snapshot's database is stored next to this member's database as
 // INDEX.snap.db, and the .snap file and the log record have been written. If the member crashes in
 // this function, it therefore restarts from the snapshot.

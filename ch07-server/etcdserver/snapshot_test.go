@@ -360,7 +360,7 @@ func TestASnapshotWhoseDatabaseIsGoneIsNotSaved(t *testing.T) {
 		}},
 		HardState: raftpb.HardState{Term: 5, Commit: 100},
 	}
-	require.ErrorIs(t, m.r.handle(received, &recordingHandler{r: m.r}), snap.ErrNoDBSnapshot)
+	require.ErrorIs(t, m.r.handleNow(received, &recordingHandler{r: m.r}), snap.ErrNoDBSnapshot)
 	m.Stop()
 	require.Equal(t, "v", valueOf(t, started(t, cfg), "k"), "the member starts with its old data")
 }
@@ -378,7 +378,7 @@ func TestAReceivedSnapshotCountsAsCommitted(t *testing.T) {
 		}},
 		HardState: raftpb.HardState{Term: 5, Commit: 100},
 	}
-	require.NoError(t, m.r.handle(received, &recordingHandler{r: m.r}))
+	require.NoError(t, m.r.handleNow(received, &recordingHandler{r: m.r}))
 
 	work := m.r.applyq.take()
 	defer work.snapshot.database.Close()

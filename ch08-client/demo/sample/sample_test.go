@@ -24,8 +24,7 @@ func TestARequestIsTracedFromTheClientAndBack(t *testing.T) {
 
 	const write = `raft.(*node).run: appended
 etcdserver.(*raftNode).run: saving
-etcdserver.(*raftNode).save: saved
-etcdserver.(*raftNode).run: committed
+etcdserver.(*raftNode).saveLoop: saved committed
 `
 	const read = `etcdserver.(*readers).linearizableReadLoop: asked
 etcdserver.(*raftNode).run: confirmed

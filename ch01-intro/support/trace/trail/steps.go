@@ -89,8 +89,8 @@ var steps = map[hop.Step]description{
 	},
 	hop.Saving: {
 		meaning: lang.Text{
-			EN: "The raft loop hands the entry to another goroutine to write to disk, so that heartbeats do not have to wait.",
-			ZH: "raft迴圈把條目交給另一個goroutine寫入磁碟，等待期間才能準時送出心跳。",
+			EN: "The raft loop hands the entry to the save loop to write to disk, so that heartbeats do not have to wait.",
+			ZH: "raft迴圈把條目交給落盤迴圈寫入磁碟，自己才能準時送出心跳。",
 		},
 		label: identifier("Ready"),
 		layer: "WAL",
@@ -98,8 +98,8 @@ var steps = map[hop.Step]description{
 	},
 	hop.Saved: {
 		meaning: lang.Text{
-			EN: "The entry is in the write-ahead log and fsync is done, so it survives a power failure. The raft loop learns this over a channel.",
-			ZH: "條目已寫入WAL，fsync也完成了，所以斷電後仍然存在。接著經由channel通知raft迴圈。",
+			EN: "The entry is in the write-ahead log and fsync is done, so it survives a power failure.",
+			ZH: "條目已寫入WAL，fsync也完成了，所以斷電後仍然存在。",
 		},
 		label:  identifier("fsync"),
 		result: lang.Text{EN: "on disk", ZH: "已寫入磁碟"},
@@ -116,8 +116,8 @@ var steps = map[hop.Step]description{
 	},
 	hop.Committed: {
 		meaning: lang.Text{
-			EN: "A majority has the entry on disk, so it is committed. The raft loop puts it into a queue for the apply loop.",
-			ZH: "多數成員已把條目寫入磁碟，所以它已提交。raft迴圈把它放進佇列，交給套用迴圈。",
+			EN: "A majority has the entry on disk, so it is committed. It goes into a queue for the apply loop.",
+			ZH: "多數成員已把條目寫入磁碟，所以它已提交。它進入佇列，等待套用迴圈取走。",
 		},
 		label:  lang.Text{EN: "queue", ZH: "排隊"},
 		result: lang.Text{EN: "committed", ZH: "已提交"},

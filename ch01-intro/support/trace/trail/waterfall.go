@@ -82,7 +82,7 @@ func rowOf(h hop.Hop) string {
 		return "node"
 	case "etcdserver.(*raftNode).run":
 		return "loop"
-	case "etcdserver.(*raftNode).save":
+	case "etcdserver.(*raftNode).saveLoop":
 		return "disk"
 	case "etcdserver.(*EtcdServer).applyLoop":
 		return "apply"
@@ -125,7 +125,7 @@ func (w Waterfall) draw(story lang.Story, name string, sentence lang.Text) {
 		"reads":    {EN: "Read loop", ZH: "讀取迴圈"},
 		"node":     {EN: "Raft node", ZH: "raft節點"},
 		"loop":     {EN: "Raft loop", ZH: "raft迴圈"},
-		"disk":     identifier("WAL"),
+		"disk":     {EN: "Save loop", ZH: "落盤迴圈"},
 		"apply":    {EN: "Apply loop", ZH: "套用迴圈"},
 		"waits":    {EN: "blocks on its channel", ZH: "阻塞在自己的channel上"},
 		"list":     {EN: "Wait list", ZH: "等待列表"},

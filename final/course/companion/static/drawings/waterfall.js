@@ -57,7 +57,7 @@ const goroutines = {
   reads: "readers",
   node: "node.run",
   loop: "raftNode.run",
-  disk: "raftNode.save",
+  disk: "saveLoop",
   apply: "applyLoop",
   database: "backend",
 };
