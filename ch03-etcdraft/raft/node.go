@@ -2,7 +2,6 @@ package raft
 
 import (
 	"context"
-	"sync"
 
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
@@ -109,12 +108,7 @@ type node struct {
 	stop        chan struct{}
 	status      chan chan Status
 
-	// proposals is a pool of *proposal. A proposal is returned to the pool only once its result has
-	// been read. If the caller gives up early, the run goroutine may still write the result, so that
-	// proposal cannot be reused.
-	proposals sync.Pool
-	batch     batch
-
+	batch  batch
 	rn     *RawNode
 	logger Logger
 
@@ -126,11 +120,10 @@ var _ Node = (*node)(nil)
 // A proposal is a MsgProp together with a channel on which the node's goroutine sends the result.
 type proposal struct {
 	m      pb.Message
-	entry  [1]pb.Entry // backs m.Entries in the common case of a single entry
-	result chan error  // buffered, so that the node's goroutine never waits for the caller
+	result chan error // buffered, so that the node's goroutine never waits for the caller
 }
 
-func newProposal() any { return &proposal{result: make(chan error, 1)} }
+func newProposal(m pb.Message) *proposal { return &proposal{m: m, result: make(chan error, 1)} }
 
 // StartNode starts one member of a new cluster. Every initial member must be given the same list of
 // peers, which includes the member itself. StartNode panics if c is invalid, peers is empty, or
@@ -168,7 +161,6 @@ func start(rn *RawNode, c *Config) Node {
 		done:        make(chan struct{}),
 		stop:        make(chan struct{}),
 		status:      make(chan chan Status),
-		proposals:   sync.Pool{New: newProposal},
 		batch:       batch{raft: rn.raft, maxDelay: c.MaxBatchDelay},
 		rn:          rn,
 		logger:      rn.raft.logger,
@@ -318,30 +310,19 @@ func (n *node) Propose(ctx context.Context, data []byte) error {
 }
 
 func (n *node) ProposeInTerm(ctx context.Context, term uint64, data []byte) error {
-	p := n.proposals.Get().(*proposal)
-	p.entry[0] = pb.Entry{Data: data}
-	p.m = pb.Message{Type: pb.MsgProp, Term: term, Entries: p.entry[:]}
+	p := newProposal(pb.Message{Type: pb.MsgProp, Term: term, Entries: []pb.Entry{{Data: data}}})
 	if err := n.sendProposal(ctx, p); err != nil {
-		n.release(p)
 		return err
 	}
 
 	select {
 	case err := <-p.result:
-		n.release(p)
 		return err
 	case <-ctx.Done():
 		return ctx.Err()
 	case <-n.done:
 		return ErrStopped
 	}
-}
-
-// release returns p to the pool. Call release only if p's result has been read, or if p was never sent
-// to the node's goroutine.
-func (n *node) release(p *proposal) {
-	p.entry[0], p.m = pb.Entry{}, pb.Message{}
-	n.proposals.Put(p)
 }
 
 // sendProposal hands p to the node's goroutine, without waiting for the result.
@@ -369,7 +350,7 @@ func (n *node) Step(ctx context.Context, m pb.Message) error {
 	case IsLocalMsg(m.Type):
 		return nil // local messages must not come from a peer
 	case m.Type == pb.MsgProp:
-		return n.sendProposal(ctx, &proposal{m: m, result: make(chan error, 1)})
+		return n.sendProposal(ctx, newProposal(m))
 	default:
 		return n.send(ctx, m)
 	}
