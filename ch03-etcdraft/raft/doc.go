@@ -126,8 +126,8 @@
 // A [RawNode] has no locks, so only one goroutine may use it at a time. A [Node] wraps a RawNode in
 // a goroutine, and its methods are safe for concurrent use.
 //
-// The application must not modify the slices in a Ready. It may keep them, except for Messages,
-// whose array is reused after Advance. Raft keeps the data of a proposal without copying it.
+// The application must not modify the slices in a Ready, but it may keep them. Raft keeps the data of
+// a proposal without copying it.
 //
 // # Reading the source
 //

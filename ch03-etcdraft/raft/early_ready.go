@@ -85,11 +85,6 @@ func (rn *RawNode) acceptEarlyReady(rd Ready) {
 
 // releaseMessages moves the messages that were waiting for the disk to the end of the outgoing queue.
 func (r *raft) releaseMessages() {
-	if len(r.msgs) == 0 {
-		r.msgs, r.msgsAfterAppend = r.msgsAfterAppend, r.msgs
-		return
-	}
 	r.msgs = append(r.msgs, r.msgsAfterAppend...)
-	clear(r.msgsAfterAppend)
-	r.msgsAfterAppend = r.msgsAfterAppend[:0]
+	r.msgsAfterAppend = nil
 }

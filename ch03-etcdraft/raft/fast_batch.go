@@ -132,9 +132,7 @@ func (b *batch) propose() {
 		p.result <- err
 	}
 
-	clear(b.proposals)
-	clear(b.entries) // raft has copied them
-	b.proposals, b.entries = b.proposals[:0], b.entries[:0]
+	b.proposals, b.entries = nil, nil
 	b.bytes = 0
 	b.timer = nil
 }

@@ -52,13 +52,6 @@ type RawNode struct {
 	prevHardSt pb.HardState
 	handedOut  bool  // whether a Ready is waiting for its Advance (N1)
 	out        Ready // the Ready that is waiting, if any
-
-	// spareMsgs is the slice of messages from the last Ready. Its array is reused after Advance, so
-	// that sending heartbeats allocates nothing.
-	spareMsgs []pb.Message
-
-	// proposal is scratch space that saves an allocation for each proposal.
-	proposal [1]pb.Entry
 }
 
 // NewRawNode returns a node whose state is loaded from config.Storage. If the storage is empty, the
@@ -141,10 +134,7 @@ func (rn *RawNode) ProposeConfChange(cc pb.ConfChangeI) error {
 }
 
 func (rn *RawNode) proposeEntry(e pb.Entry) error {
-	rn.proposal[0] = e
-	err := rn.raft.Step(pb.Message{Type: pb.MsgProp, From: rn.raft.id, Entries: rn.proposal[:]})
-	rn.proposal[0] = pb.Entry{}
-	return err
+	return rn.raft.Step(pb.Message{Type: pb.MsgProp, From: rn.raft.id, Entries: []pb.Entry{e}})
 }
 
 // confChangeEntry encodes cc as a log entry. A ConfChange is not converted to a ConfChangeV2, so that
@@ -243,7 +233,7 @@ func (rn *RawNode) acceptReady(rd Ready) {
 	r := rn.raft
 	r.raftLog.unstable.acceptInProgress()
 	r.raftLog.acceptApplying(rd.CommittedEntries)
-	r.msgs, rn.spareMsgs = rn.spareMsgs, rd.Messages
+	r.msgs = nil
 	r.readStates = nil
 	r.writing = true
 	rn.out = rd
@@ -277,8 +267,6 @@ func (rn *RawNode) Advance(Ready) {
 		r.raftLog.unstable.stableSnapTo(rd.Snapshot.Metadata.Index)
 	}
 
-	clear(rn.spareMsgs)
-	rn.spareMsgs = rn.spareMsgs[:0]
 	r.writing = false
 	r.releaseMessages()
 

@@ -20,7 +20,7 @@ type SoftState struct {
 //	│ then HardState    │   └───────────┘   │ then respond to clients   │
 //	└─ fsync if MustSync┘                   └───────────────────────────┘
 //
-// The application must not modify the slices. They remain valid after Advance, except for Messages.
+// The application must not modify the slices. They remain valid after Advance.
 type Ready struct {
 	// SoftState is the node's new role and leader, or nil if neither has changed.
 	*SoftState
@@ -49,8 +49,7 @@ type Ready struct {
 
 	// Messages must be sent after Snapshot, Entries and HardState are on disk, except that a leader
 	// may send them during the write if its Term and Vote have not changed. The outcome of sending a
-	// MsgSnap must be reported with ReportSnapshot. The slice is reused after Advance, but copies of
-	// its elements remain valid.
+	// MsgSnap must be reported with ReportSnapshot.
 	Messages []pb.Message
 
 	// MustSync reports whether Entries and HardState have to be flushed with fsync. If it is false,
