@@ -65,9 +65,6 @@ func (v VoteResult) String() string {
 // everything, so that a JointConfig with one empty half behaves just like its other half.
 type MajorityConfig map[uint64]struct{}
 
-// maxStackVoters is the largest number of voters that CommittedIndex handles without allocating.
-const maxStackVoters = 9
-
 // String lists the voters in ascending order, as in "(1 2 3)".
 func (c MajorityConfig) String() string {
 	words := make([]string, 0, len(c))
@@ -87,8 +84,7 @@ func (c MajorityConfig) CommittedIndex(l AckedIndexer) Index {
 		return math.MaxUint64
 	}
 
-	var array [maxStackVoters]Index
-	indexes := array[:0]
+	indexes := make([]Index, 0, len(c))
 	for id := range c {
 		index, _ := l.AckedIndex(id) // 0 if nothing is known
 		indexes = append(indexes, index)

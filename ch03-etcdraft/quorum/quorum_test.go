@@ -117,12 +117,6 @@ func TestCommittedIndexWithoutVotersIsInfinite(t *testing.T) {
 	require.Equal(t, "VoteWon VoteResult(9)", fmt.Sprint(JointConfig{}.VoteResult(nil), VoteResult(9)))
 }
 
-func TestCountingAllocatesNothing(t *testing.T) {
-	c, h := JointConfig{voters(1, 2, 3, 4, 5)}, ackedIndexes{1: 3, 2: 4, 5: 9}
-	var l AckedIndexer = h
-	require.Zero(t, testing.AllocsPerRun(100, func() { c.CommittedIndex(l) }))
-}
-
 func BenchmarkCommittedIndex(b *testing.B) {
 	c, h := JointConfig{voters(1, 2, 3, 4, 5)}, ackedIndexes{1: 3, 2: 4, 3: 7, 4: 8, 5: 9}
 	b.ReportAllocs()

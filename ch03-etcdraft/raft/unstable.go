@@ -1,10 +1,10 @@
 package raft
 
-import pb "insideetcd/ch03-etcdraft/raftpb"
+import (
+	"slices"
 
-// entryChunk is the minimum capacity of unstable.entries. Allocating room for several entries at a
-// time avoids an allocation for each proposal.
-const entryChunk = 32
+	pb "insideetcd/ch03-etcdraft/raftpb"
+)
 
 // unstable holds the part of the log that is not in Storage yet: new entries, and possibly a snapshot
 // received from the leader (book §3.1.3).
@@ -87,14 +87,13 @@ func (u *unstable) truncateAndAppend(ents []pb.Entry) {
 	first := ents[0].Index
 	switch end := u.offset + uint64(len(u.entries)); {
 	case first == end:
-		u.grow(len(ents))
 		u.entries = append(u.entries, ents...)
 	case first <= u.offset:
 		// The new entries replace everything in u, and possibly some entries in Storage too. Moving
 		// offset back hides those stored entries until the application overwrites them.
 		u.logger.Infof("the unstable log now starts at index %d", first)
 		u.offset, u.offsetInProgress = first, first
-		u.entries = append(make([]pb.Entry, 0, max(len(ents), entryChunk)), ents...)
+		u.entries = slices.Clone(ents)
 	case first < end:
 		u.logger.Infof("new entries overwrite the unstable log from index %d on", first)
 		u.offsetInProgress = min(u.offsetInProgress, first)
@@ -103,17 +102,6 @@ func (u *unstable) truncateAndAppend(ents []pb.Entry) {
 	default:
 		u.logger.Panicf("invariant U1: append at index %d leaves a gap after %d", first, end-1)
 	}
-}
-
-// grow makes room for n more entries.
-func (u *unstable) grow(n int) {
-	live := len(u.entries)
-	if live+n <= cap(u.entries) {
-		return
-	}
-	grown := make([]pb.Entry, live, max(2*live, live+n, entryChunk))
-	copy(grown, u.entries)
-	u.entries = grown
 }
 
 // stableTo drops the entries up to index i, which the application has saved to Storage. It does
@@ -126,8 +114,8 @@ func (u *unstable) stableTo(i, t uint64) {
 	u.entries = u.entries[i+1-u.offset:]
 	u.offset = i + 1
 	u.offsetInProgress = max(u.offsetInProgress, u.offset)
-	if len(u.entries) == 0 && cap(u.entries) > entryChunk {
-		u.entries = nil // release the large array left behind by a burst of proposals
+	if len(u.entries) == 0 {
+		u.entries = nil // release the array, which still refers to the saved entries
 	}
 }
 

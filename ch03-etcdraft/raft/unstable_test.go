@@ -110,5 +110,5 @@ func TestUnstableReleasesALargeArray(t *testing.T) {
 		u.truncateAndAppend(ents(i+1, 1))
 	}
 	u.stableTo(600, 1)
-	require.LessOrEqual(t, cap(u.entries), entryChunk)
+	require.Nil(t, u.entries)
 }

@@ -15,7 +15,6 @@ func (u *unstable) truncateAndAppend(ents []pb.Entry) {
 		u.logger.Panicf("invariant U1: append at index %d leaves a gap after %d", first, end-1)
 	}
 	if first == end {
-		u.grow(len(ents))
 		u.entries = append(u.entries, ents...)
 		return
 	}
@@ -43,7 +42,7 @@ func (u *unstable) stableTo(i, t uint64) {
 
 	u.entries = u.entries[n:]
 	u.offset += n
-	if len(u.entries) == 0 && cap(u.entries) > entryChunk {
+	if len(u.entries) == 0 {
 		u.entries = nil
 	}
 	u.offsetInProgress = max(u.offset, u.offsetInProgress)
