@@ -131,9 +131,6 @@ func (s *EtcdServer) reportConfChange(cc raftpb.ConfChange) error {
 	return nil
 }
 
-// maxSpareEntries limits the capacity of a slice of entries that the applyQueue keeps for reuse.
-const maxSpareEntries = 4096
-
 // An applyQueue carries committed entries from the Raft loop to the apply loop. Adding to the queue
 // never blocks. The apply loop takes everything that is waiting as one batch, and the next batch
 // builds up in the meantime. The backpressure in limit_backlog.go keeps the queue from growing forever.
@@ -142,8 +139,7 @@ const maxSpareEntries = 4096
 type applyQueue struct {
 	mu      sync.Mutex
 	waiting toApply
-	spare   []raftpb.Entry // the previous batch, whose memory will be reused
-	ready   chan struct{}  // holds a token when there may be work waiting
+	ready   chan struct{} // holds a token when there may be work waiting
 
 	maxBytes     int           // the queue is full when the waiting entries are larger than this
 	stallTimeout time.Duration // the apply loop counts as stalled once the queue has been full this long
@@ -214,20 +210,14 @@ func (q *applyQueue) signal() {
 	}
 }
 
-// take empties the queue and returns its contents. The entries are valid until the next call.
+// take empties the queue and returns its contents.
 func (q *applyQueue) take() toApply {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 
 	batch := q.waiting
+	q.waiting = toApply{}
 	q.emptied()
-
-	clear(q.spare) // these entries have been applied, so let the garbage collector free their data
-	q.waiting = toApply{entries: q.spare[:0]}
-	q.spare = batch.entries
-	if cap(batch.entries) > maxSpareEntries {
-		q.spare = nil // probably a replayed log; ordinary batches need far less memory
-	}
 	return batch
 }
 

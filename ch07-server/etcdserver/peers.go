@@ -146,11 +146,10 @@ const maxInflightSnapshots = 16
 // message is therefore sent to the apply loop over the snapshots channel, and goes out from there.
 type messageSender struct {
 	isRemoved func(id ids.ID) bool
-	deliver   func([]raftpb.Message)                      // must not retain the slice or its elements
+	deliver   func([]raftpb.Message)
 	report    func(id uint64, status raft.SnapshotStatus) // tells Raft that a snapshot was dropped
 	snapshots chan raftpb.Message
-	batch     []raftpb.Message // a buffer that send reuses
-	acked     ack              // the last acknowledgment sent; reset by each heartbeat response
+	acked     ack // the last acknowledgment sent; reset by each heartbeat response
 	hop       hop.Hook
 }
 
@@ -165,7 +164,7 @@ func newMessageSender(isRemoved func(ids.ID) bool, deliver func([]raftpb.Message
 }
 
 // send delivers messages, leaving out redundant acknowledgments and anything addressed to a removed
-// member. It does not retain the slice.
+// member.
 func (s *messageSender) send(messages []raftpb.Message) {
 	if len(messages) == 0 {
 		return
@@ -175,7 +174,7 @@ func (s *messageSender) send(messages []raftpb.Message) {
 		lastAck--
 	}
 
-	s.batch = s.batch[:0]
+	var batch []raftpb.Message
 	for i, m := range messages {
 		switch {
 		case s.isRemoved(ids.ID(m.To)):
@@ -187,12 +186,11 @@ func (s *messageSender) send(messages []raftpb.Message) {
 			if m.Type == raftpb.MsgApp {
 				hop.AtEntries(s.hop, hop.Replicated, m.Entries, m.To)
 			}
-			s.batch = append(s.batch, m)
+			batch = append(batch, m)
 		}
 	}
 
-	s.deliver(s.batch)
-	clear(s.batch)
+	s.deliver(batch)
 }
 
 // isAck reports whether m acknowledges entries.
