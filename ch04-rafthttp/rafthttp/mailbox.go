@@ -17,11 +17,8 @@ const maxQueuedBytes = 256 << 20
 // accepts a message of any size. Unlike a buffered channel, a mailbox allocates memory only when it is
 // used, which matters because each peer has several mailboxes and most of them are usually empty.
 //
-// Invariants:
-//
-//  1. Whenever the queue holds a message, either the ready channel holds a token, or a goroutine has
-//     taken the token and is about to call the next method.
-//  2. The elements of queue[:head] are zero, so they keep no data alive.
+// Invariant: whenever the queue holds a message, either the ready channel holds a token, or a goroutine
+// has taken the token and is about to call the next method.
 type mailbox struct {
 	maxMessages int
 	maxBytes    int64
@@ -29,7 +26,6 @@ type mailbox struct {
 
 	mu    sync.Mutex
 	queue []pb.Message
-	head  int   // the position of the oldest message in queue
 	bytes int64 // the total size of the queued messages, as estimated by the weight function
 }
 
@@ -43,16 +39,9 @@ func (b *mailbox) put(m pb.Message) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
-	waiting := len(b.queue) - b.head
+	waiting := len(b.queue)
 	if waiting >= b.maxMessages || waiting > 0 && b.bytes+w > b.maxBytes {
 		return false
-	}
-
-	if len(b.queue) == cap(b.queue) && b.head > len(b.queue)/2 {
-		// Most of the array is unused, so move the messages to the front instead of growing it.
-		n := copy(b.queue, b.queue[b.head:])
-		clear(b.queue[n:])
-		b.queue, b.head = b.queue[:n], 0
 	}
 
 	b.queue = append(b.queue, m)
@@ -67,21 +56,15 @@ func (b *mailbox) next(m *pb.Message) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
-	if b.head == len(b.queue) {
+	if len(b.queue) == 0 {
 		return false
 	}
-	*m = b.queue[b.head]
-	b.queue[b.head] = pb.Message{}
+	*m = b.queue[0]
+	b.queue[0] = pb.Message{} // otherwise the array would keep the message's data alive
+	b.queue = b.queue[1:]
 	b.bytes -= weight(m)
-	b.head++
-	if b.head < len(b.queue) {
+	if len(b.queue) > 0 {
 		b.wake()
-		return true
-	}
-
-	b.queue, b.head = b.queue[:0], 0
-	if cap(b.queue) > keptMessages {
-		b.queue = nil
 	}
 	return true
 }
@@ -90,7 +73,7 @@ func (b *mailbox) next(m *pb.Message) bool {
 func (b *mailbox) waiting() int {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return len(b.queue) - b.head
+	return len(b.queue)
 }
 
 func (b *mailbox) wake() {
@@ -101,9 +84,8 @@ func (b *mailbox) wake() {
 }
 
 const (
-	keptMessages  = 1024 // the largest capacity that an empty queue keeps for reuse
-	messageWeight = 256  // the approximate size of a pb.Message, without its data
-	entryWeight   = 64   // the approximate size of a pb.Entry, without its data
+	messageWeight = 256 // the approximate size of a pb.Message, without its data
+	entryWeight   = 64  // the approximate size of a pb.Entry, without its data
 )
 
 // weight returns the approximate size of a message in memory.
