@@ -28,21 +28,10 @@ func WithCredentials(ctx context.Context, c Credentials) context.Context {
 	return context.WithValue(ctx, credentialsKey{}, c)
 }
 
-// WithCredentialsOf is like WithCredentials, but takes a function that is called whenever the
-// credentials are needed. That saves work for requests whose credentials are never used.
-func WithCredentialsOf(ctx context.Context, of func(context.Context) Credentials) context.Context {
-	return context.WithValue(ctx, credentialsKey{}, of)
-}
-
 // CredentialsFrom returns the credentials in ctx, or the zero value if there are none.
 func CredentialsFrom(ctx context.Context) Credentials {
-	switch c := ctx.Value(credentialsKey{}).(type) {
-	case Credentials:
-		return c
-	case func(context.Context) Credentials:
-		return c(ctx)
-	}
-	return Credentials{}
+	c, _ := ctx.Value(credentialsKey{}).(Credentials)
+	return c
 }
 
 // WithRoot returns a context that has every permission. It is for requests that the server makes on

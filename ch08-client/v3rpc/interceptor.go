@@ -13,7 +13,6 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch01-intro/hop"
 	"insideetcd/ch07-server/api/limit"
-	"insideetcd/ch07-server/auth"
 	"insideetcd/ch08-client/v3rpc/rpctypes"
 )
 
@@ -100,13 +99,7 @@ func (g *interceptor) guardUnary(service string, m grpc.MethodDesc) grpc.MethodD
 		counters.received.Inc()
 		g.unary.count(ctx)
 
-		if g.authorizer.AuthEnabled() {
-			ctx = withCredentials(ctx)
-		} else {
-			// Authentication may be enabled in the middle of the call. Extract the credentials
-			// only if that happens.
-			ctx = auth.WithCredentialsOf(ctx, credentialsOf)
-		}
+		ctx = withCredentials(ctx)
 		if g.traced {
 			ctx = withCallNumber(ctx)
 		}

@@ -133,16 +133,11 @@ func (c caller) check(ctx context.Context, authorizer Authorizer) error {
 // lower layers can find them without depending on gRPC. The credentials replace any identity that
 // KeepIdentity has stored in ctx.
 func withCredentials(ctx context.Context) context.Context {
-	c := credentialsOf(ctx)
+	c := auth.Credentials{Token: tokenOf(ctx), CommonName: commonName(ctx)}
 	if c == (auth.Credentials{}) {
 		return ctx
 	}
 	return auth.WithCredentials(ctx, c)
-}
-
-// credentialsOf returns the token and the certificate name that came with a call.
-func credentialsOf(ctx context.Context) auth.Credentials {
-	return auth.Credentials{Token: tokenOf(ctx), CommonName: commonName(ctx)}
 }
 
 func tokenOf(ctx context.Context) string {
