@@ -9,7 +9,7 @@ import (
 )
 
 // A member saves thousands of entries a second for months. Once the buffer is large enough, Save allocates
-// nothing, even after the log has moved on to a new segment.
+// nothing.
 func TestSavingAllocatesNothing(t *testing.T) {
 	for _, n := range []int{1, 64, 1000} {
 		w := newLog(t, DefaultSegmentBytes)
@@ -17,11 +17,6 @@ func TestSavingAllocatesNothing(t *testing.T) {
 		batch := newBatch(n)
 		batch.save(t, w) // makes the buffer large enough
 		require.Zero(t, testing.AllocsPerRun(100, func() { batch.save(t, w) }), "%d entries per Save", n)
-
-		before := cap(w.encoder.buf)
-		require.NoError(t, w.cut())
-		require.Equal(t, before, cap(w.encoder.buf), "a cut keeps the buffer")
-		require.Zero(t, testing.AllocsPerRun(100, func() { batch.save(t, w) }), "%d entries per Save, after a cut", n)
 	}
 }
 

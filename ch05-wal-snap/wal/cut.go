@@ -42,7 +42,7 @@ func (w *WAL) cut() error {
 	}
 
 	w.locks = append(w.locks, lockedSegment{name: name, File: f})
-	w.encoder.continueIn(f, next.offset, next.crc)
+	w.encoder = newEncoder(f, next.offset, next.crc)
 	w.lg.Info("began a new log segment", "path", w.path(name))
 	return nil
 }

@@ -37,12 +37,6 @@ func newEncoder(file io.WriterAt, offset int64, crc uint32) *encoder {
 	return &encoder{file: file, offset: offset, crc: crc, buf: make([]byte, 0, pageBytes)}
 }
 
-// continueIn switches the encoder to another segment, in which it will append at offset. The
-// encoder's buffer must be empty. The buffer is reused, so that switching creates no garbage.
-func (e *encoder) continueIn(file io.WriterAt, offset int64, crc uint32) {
-	e.file, e.offset, e.crc = file, offset, crc
-}
-
 // end returns the offset of the next record.
 func (e *encoder) end() int64 { return e.offset + int64(len(e.buf)) }
 

@@ -82,16 +82,6 @@ func recordError(err error, file string, offset int64) error {
 	return fmt.Errorf("%w (%s, byte %d)", err, file, offset)
 }
 
-// sizeMismatch is the panic value for a message whose Size and AppendTo methods disagree.
-type sizeMismatch struct {
-	typ                int64
-	announced, written int
-}
-
-func (e sizeMismatch) Error() string {
-	return fmt.Sprintf("wal: %s record: Size() is %d, AppendTo wrote %d bytes", TypeName(e.typ), e.announced, e.written)
-}
-
 // CheckComplete returns an error that wraps [ErrLostEntries] if entries are missing from the end of
 // the log. ReadAll cannot detect this by itself, because a log that was truncated between two
 // records looks perfectly valid.

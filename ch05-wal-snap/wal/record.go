@@ -52,10 +52,6 @@ const (
 
 	varintType = 0
 	bytesType  = 2
-
-	// crcFieldBytes is the space reserved for the checksum, which is encoded as a varint. Fifteen out
-	// of sixteen checksums are at least 2^28, and so need all five bytes.
-	crcFieldBytes = 5
 )
 
 // encodeFrameSize returns the length field for a record of the given size, and the number of
@@ -77,46 +73,31 @@ func decodeFrameSize(field uint64) (recordBytes int64, padBytes int, ok bool) {
 	return recordBytes, padBytes, want == field
 }
 
-// A message is a value that can be encoded directly into a record, without an intermediate copy.
+// A message is a value that can be encoded as the data of a record.
 type message interface {
-	Size() int
 	AppendTo([]byte) []byte
 }
 
 // bytesMessage adapts bytes that are already encoded to the message interface.
 type bytesMessage []byte
 
-func (m bytesMessage) Size() int                { return len(m) }
 func (m bytesMessage) AppendTo(b []byte) []byte { return append(b, m...) }
 
 // appendFrame appends a frame that contains m to b. It returns the extended buffer and the updated
 // running checksum.
 //
-// The checksum comes before the data that it covers, and its encoded size varies, so the position of
-// the data is not known until the data has been encoded. To avoid a temporary buffer, appendFrame
-// assumes that the checksum will take five bytes, and encodes the data in place. In the one case out
-// of sixteen where the checksum turns out shorter, it moves the data to close the gap.
+// The checksum comes before the data that it covers, so appendFrame encodes the data first, and then
+// inserts the rest in front of it.
 func appendFrame[M message](b []byte, crc uint32, typ int64, m M) ([]byte, uint32) {
 	start := len(b)
-	dataBytes := m.Size()
-	// The head consists of the type with its tag, the checksum with its tag, and the data's tag and
-	// length.
-	headBytes := 2 + 1 + crcFieldBytes + 1 + protowire.SizeVarint(uint64(dataBytes))
-	dataStart := start + lengthFieldBytes + headBytes
-	b = slices.Grow(b, lengthFieldBytes+headBytes+dataBytes+maxPadBytes) // no append below reallocates
+	b = m.AppendTo(b)
+	data := b[start:]
+	crc = crc32.Update(crc, castagnoli, data)
 
-	b = m.AppendTo(b[:dataStart])
-	if len(b)-dataStart != dataBytes {
-		panic(sizeMismatch{typ: typ, announced: dataBytes, written: len(b) - dataStart})
-	}
-	crc = crc32.Update(crc, castagnoli, b[dataStart:])
-
-	head := appendHead(b[:start+lengthFieldBytes], typ, crc)
-	head = protowire.AppendVarint(append(head, dataTag), uint64(dataBytes))
-	if len(head) < dataStart {
-		n := copy(b[len(head):], b[dataStart:])
-		b = b[:len(head)+n]
-	}
+	front := make([]byte, lengthFieldBytes, 32) // closeFrame fills in the length field
+	front = appendHead(front, typ, crc)
+	front = protowire.AppendVarint(append(front, dataTag), uint64(len(data)))
+	b = slices.Insert(b, start, front...)
 	return closeFrame(b, start), crc
 }
 

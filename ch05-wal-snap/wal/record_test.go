@@ -10,7 +10,6 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 	"pgregory.net/rapid"
 
-	"insideetcd/ch03-etcdraft/raftpb"
 	"insideetcd/ch05-wal-snap/wal/walpb"
 )
 
@@ -86,8 +85,8 @@ func TestFrameHoldsTheRecord(t *testing.T) {
 	})
 }
 
-// A checksum below 2^28 needs fewer bytes than appendFrame reserves for it, so the data has to move.
-func TestShortChecksumMovesTheDataDown(t *testing.T) {
+// A checksum is encoded as a varint, so one below 2^28 needs fewer than five bytes.
+func TestChecksumsOfDifferentLengths(t *testing.T) {
 	lengths := map[int]bool{}
 	for i := range 200_000 {
 		data := fmt.Appendf(nil, "entry %d", i)
@@ -119,16 +118,6 @@ func TestEncodingAnEntryAllocatesNothing(t *testing.T) {
 	e := bigEntry(7, 3, 300)
 	b := make([]byte, 0, 1024)
 	require.Zero(t, testing.AllocsPerRun(100, func() { b, _ = appendFrame(b[:0], 9, EntryType, &e) }))
-}
-
-type wrongSize struct{ raftpb.HardState }
-
-func (wrongSize) Size() int { return 3 }
-
-func TestMessageWithWrongSizePanics(t *testing.T) {
-	require.PanicsWithError(t, "wal: state record: Size() is 3, AppendTo wrote 6 bytes", func() {
-		appendFrame(nil, 0, StateType, wrongSize{state(1, 2, 3)})
-	})
 }
 
 func FuzzParseHead(f *testing.F) {
