@@ -29,7 +29,7 @@ const (
 
 // maxBatchDelay is the longest that a leader holds back new entries in order to send them as one
 // batch. It is roughly the time it takes to replicate an entry within one data center. See
-// fast_batch.go in package raft.
+// batch.go in package raft.
 const maxBatchDelay = 3 * time.Millisecond
 
 // bootstrapped holds the components of a member while NewServer opens them one by one.

@@ -25,5 +25,5 @@
 //	keys.go         reads, writes and watches on /v2/keys
 //	keyrequest.go   parsing a path and a form into a request
 //	members.go      /v2/members, /v2/machines and /v2/stats
-//	fast_encode.go  encoding events as JSON without encoding/json
+//	encode.go       encoding events as JSON
 package v2http
