@@ -134,9 +134,10 @@
 // Start with the interface in ready.go, plan.go and config.go, and continue with the log in
 // storage.go, unstable.go and raftlog.go. The state machine is in raft.go, and handlers.go routes
 // each message to one of the rules in election.go, replicate.go, follow.go, readonly.go,
-// transfer.go and confchange.go. Read rawnode.go, early_ready.go and node.go last. Three other
-// packages help: quorum counts majorities, tracker records what a leader knows about each member,
-// and confchange computes membership changes.
+// transfer.go and confchange.go. Read rawnode.go, early_ready.go and node.go last, followed by
+// batch.go, in which a Node joins concurrent proposals into one message. Three other packages help:
+// quorum counts majorities, tracker records what a leader knows about each member, and confchange
+// computes membership changes.
 //
 // "Raft §n" refers to Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm",
 // and "Raft thesis §n" to Ongaro's dissertation. Names and behavior follow etcd 3.4.

@@ -2,7 +2,6 @@ package v2http
 
 import (
 	"bufio"
-	"encoding/json"
 	"fmt"
 	"net"
 	"strings"
@@ -10,23 +9,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 )
-
-func BenchmarkEncode(b *testing.B) {
-	e := fullEvent("value")
-	b.Run("by hand", func(b *testing.B) {
-		b.ReportAllocs()
-		for b.Loop() {
-			appendEvent(make([]byte, 0, 256), e)
-		}
-	})
-	b.Run("encoding/json", func(b *testing.B) {
-		b.ReportAllocs()
-		for b.Loop() {
-			_, err := json.Marshal(e)
-			require.NoError(b, err)
-		}
-	})
-}
 
 func BenchmarkRequest(b *testing.B) {
 	for _, method := range []string{"PUT", "GET"} {

@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -88,7 +87,7 @@ func (h *keysHandler) writeKeyEvent(w http.ResponseWriter, q *keyRequest, e *v2s
 		e = &v2store.Event{Action: e.Action}
 	}
 
-	body := appendEvent(make([]byte, 0, eventSize(e)), e)
+	body := encodeEvent(e)
 	h.setIndexHeaders(w, index)
 	w.WriteHeader(status)
 	_, _ = w.Write(body) // an error only means that the client has gone away
@@ -172,28 +171,6 @@ func (h *keysHandler) handleKeyWatch(w http.ResponseWriter, r *http.Request, q *
 			return
 		}
 	}
-}
-
-// encodedEvents caches the JSON of the most recent events, so that an event is not encoded again
-// for each watcher. Two watchers may occasionally encode the same event concurrently, but that is
-// cheaper than a lock.
-type encodedEvents [16]atomic.Pointer[encodedEvent]
-
-type encodedEvent struct {
-	node *v2store.NodeExtern // identifies the event, because only copies of the same event share a node
-	json []byte
-}
-
-// of returns the JSON encoding of e. The caller must not modify the result.
-func (c *encodedEvents) of(e *v2store.Event) []byte {
-	place := &c[e.Index()%uint64(len(c))]
-	if known := place.Load(); known != nil && known.node == e.Node {
-		return known.json
-	}
-
-	fresh := &encodedEvent{node: e.Node, json: appendEvent(nil, e)}
-	place.Store(fresh)
-	return fresh.json
 }
 
 // These metrics cover all requests for keys except watches, whose duration would be meaningless.

@@ -26,5 +26,5 @@
 // watch continues after the request body has ended, until the client closes the connection.
 //
 // Start reading with routes.go, then handler.go for unary calls and stream.go for streaming ones. The
-// codec is in decode.go and encode.go, and limit_nesting.go splits nested JSON in a single pass.
+// codec is in decode.go and encode.go, and limit_nesting.go bounds the cost of deeply nested JSON.
 package gateway
