@@ -103,7 +103,6 @@ func (n *node) receiveAppend(from, term, prev, prevTerm uint64, terms ...uint64)
 func (n *node) takeReady() (rd raft.Ready) {
 	n.T.Helper()
 	n.run(explain.Phrase(lang.Text{EN: "hands out a Ready", ZH: "交出一個Ready"}), func() { rd = n.Ready() })
-	rd.Messages = slices.Clone(rd.Messages) // The node reuses the array after Advance.
 	n.Tell(lang.Text{EN: "it asks to save %s", ZH: "這個Ready要求保存%s"}, show(rd.Entries))
 	return rd
 }

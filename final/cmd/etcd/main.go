@@ -27,7 +27,7 @@ import (
 
 func main() {
 	if os.Getenv("GOGC") == "" {
-		paceGC()
+		paceGC() // only tunes the garbage collector, so a reader can skip it
 	}
 	os.Exit(run(os.Args[1:], os.Environ(), os.Stdout, os.Stderr))
 }
