@@ -19,7 +19,7 @@ import (
 // Writers only add revisions above r, and a compaction waits for all older readers before it
 // removes anything.
 //
-// The keys are grouped into blocks (see fast_block.go) so that they can be counted quickly, and the
+// The keys are grouped into blocks (see block.go) so that they can be counted quickly, and the
 // blocks are kept in a B-tree. Each block is responsible for the keys from its own lower bound
 // (treeItem.from) up to the next block's lower bound. The first block has no lower bound and is never
 // removed, so every possible key belongs to some block.
