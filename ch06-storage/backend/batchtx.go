@@ -58,11 +58,10 @@ type batchTx struct {
 	tx         *bolt.Tx // nil after the final commit or rollback
 	buf        writeBuffer
 	buckets    [numBuckets]*bolt.Bucket
-	cursors    [numBuckets]*bolt.Cursor // used only for Seek, because a write invalidates their position
-	pending    int                      // number of changes in tx
-	bytes      int64                    // total size of the keys and values put in tx
-	index      uint64                   // the consistent index, that is, the last Raft entry applied
-	indexDirty bool                     // whether index has changed since the last commit
+	pending    int    // number of changes in tx
+	bytes      int64  // total size of the keys and values put in tx
+	index      uint64 // the consistent index, that is, the last Raft entry applied
+	indexDirty bool   // whether index has changed since the last commit
 
 	// defrag is the running defragmentation, or nil. Changing the field requires both the batch lock
 	// and defragMu, so either lock is enough to read it.
@@ -83,7 +82,6 @@ func (t *batchTx) begin() {
 	t.backend.db.NoFreelistSync = free.FreePageN+free.PendingPageN > maxFreelist
 
 	t.buckets = [numBuckets]*bolt.Bucket{}
-	t.cursors = [numBuckets]*bolt.Cursor{}
 	t.pending, t.bytes = 0, 0
 }
 
@@ -287,10 +285,10 @@ func (t *batchTx) cursor(bucket Bucket) *bolt.Cursor {
 }
 
 func (t *batchTx) UnsafeGet(bucket Bucket, key []byte) []byte {
-	if t.cursors[bucket] == nil {
-		t.cursors[bucket] = t.cursor(bucket)
+	if handle := t.bucket(bucket); handle != nil {
+		return handle.Get(key)
 	}
-	return get(t.cursors[bucket], key)
+	return nil
 }
 
 func (t *batchTx) UnsafeRange(bucket Bucket, key, endKey []byte, limit int64) (keys, vals [][]byte) {

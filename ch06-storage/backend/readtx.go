@@ -2,7 +2,6 @@ package backend
 
 import (
 	"bytes"
-	"sync"
 	"sync/atomic"
 
 	bolt "go.etcd.io/bbolt"
@@ -42,7 +41,6 @@ type ReadTx interface {
 type boltView struct {
 	tx      *bolt.Tx
 	buckets [numBuckets]*bolt.Bucket // nil for a bucket that does not exist in tx
-	cursors [numBuckets]sync.Pool    // idle *bolt.Cursor values
 	refs    atomic.Int64
 	closed  chan struct{} // closed when tx has ended
 }
@@ -95,11 +93,6 @@ func (t *concurrentReadTx) Lock() {
 
 func (t *concurrentReadTx) Unlock() {
 	view := t.view
-	for bucket, c := range t.cursors {
-		if c != nil {
-			view.cursors[bucket].Put(c)
-		}
-	}
 	*t = concurrentReadTx{backend: t.backend}
 	view.release()
 }
@@ -107,11 +100,7 @@ func (t *concurrentReadTx) Unlock() {
 // cursor returns a cursor over the bucket's committed pairs, or nil if the view has no such bucket.
 func (t *concurrentReadTx) cursor(bucket Bucket) *bolt.Cursor {
 	if t.cursors[bucket] == nil && t.view.buckets[bucket] != nil {
-		if c, ok := t.view.cursors[bucket].Get().(*bolt.Cursor); ok {
-			t.cursors[bucket] = c
-		} else {
-			t.cursors[bucket] = t.view.buckets[bucket].Cursor()
-		}
+		t.cursors[bucket] = t.view.buckets[bucket].Cursor()
 	}
 	return t.cursors[bucket]
 }
@@ -225,17 +214,6 @@ func (t *concurrentReadTx) visit(bucket Bucket, key, end []byte, fn func(k, v []
 		emit(changes[0].key, changes[0].val)
 		changes = changes[1:]
 	}
-}
-
-// get uses c to look up key. It returns nil if the key does not exist or c is nil.
-func get(c *bolt.Cursor, key []byte) []byte {
-	if c == nil {
-		return nil
-	}
-	if k, v := c.Seek(key); bytes.Equal(k, key) {
-		return v
-	}
-	return nil
 }
 
 // visitCommitted uses c to iterate over the keys in the range [key, end), and calls fn for each

@@ -27,7 +27,8 @@ const (
 //	live 2   newest 9
 //
 // A count at revision 9 or later can simply use the live field. A count at revision 8 cannot tell
-// from the summary what revision 9 changed, so it has to look at all three keys.
+// from the summary what revision 9 changed, so it has to look at all three keys. The names are
+// concatenated because a separate allocation for each would make the index about a fifth larger.
 //
 // Invariants:
 //  1. The keys are strictly ascending, and each has a history. Only the first block of a tree may
@@ -37,7 +38,7 @@ const (
 //     because undoing or removing a revision does not lower it.
 //  4. Unless the leased flag is set, the newest record of each existing key consists of just its
 //     name, revisions, version and value. The flag covers the whole block and is never cleared. That
-//     is good enough, because keys with leases tend to share a prefix.
+//     is good enough, because keys with leases tend to share a prefix. Only keys_only.go relies on it.
 type block struct {
 	live   int
 	newest int64
@@ -118,15 +119,6 @@ func (b *block) countLive(i, j int, at int64) (n int64, looked int) {
 		}
 	}
 	return n, j - i
-}
-
-// appendKeyOnly appends the record of the i'th key at rev, without its value. It returns false if the
-// block lacks the information to reconstruct that record, which must then be read from disk.
-func (b *block) appendKeyOnly(to []byte, i int, rev Revision) ([]byte, bool) {
-	if key := &b.keys[i]; !b.leased && key.newest == rev {
-		return appendHead(to, rev, key.open(), b.name(i)), true
-	}
-	return to, false
 }
 
 // isFull reports whether the block has no room for key, either because it has reached the given limit

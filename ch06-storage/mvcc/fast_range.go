@@ -1,8 +1,6 @@
 package mvcc
 
 import (
-	"fmt"
-	"slices"
 	"sync"
 
 	"insideetcd/ch01-intro/api/mvccpb"
@@ -10,8 +8,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// This file fetches the records for a range. It reads them in the order in which they are stored on
-// disk, and copies them once, into a buffer (an arena) that the server can send as it is.
+// This file copies the records of a range once, into a buffer (an arena) that the server can send as it is.
 
 // copyRecords copies records out of the backend into a single buffer. If ro.FrameTag is set, each
 // record is preceded by that tag and the record's length, which makes the buffer valid protobuf:
@@ -72,46 +69,4 @@ func newArena(size int) []byte {
 // optional.
 func Recycle(framed []byte) {
 	arenas.Put(&framed)
-}
-
-// lookUp calls the record function once for each of revs, and returns the results in the order of
-// revs. The calls are made in revision order, because that is how the backend stores the records.
-func lookUp(revs []Revision, record func(Revision) []byte) []mvccpb.RawKeyValue {
-	kvs := make([]mvccpb.RawKeyValue, len(revs))
-	if slices.IsSortedFunc(revs, Revision.Compare) {
-		for i, rev := range revs {
-			kvs[i] = mustFind(rev, record)
-		}
-		return kvs
-	}
-
-	order := make([]int32, len(revs))
-	for i := range order {
-		order[i] = int32(i)
-	}
-	slices.SortFunc(order, func(a, b int32) int { return revs[a].Compare(revs[b]) })
-	for _, i := range order {
-		kvs[i] = mustFind(revs[i], record)
-	}
-	return kvs
-}
-
-// lookUpKeysOnly completes the result of [treeIndex.keysOnly]. It fetches the records listed in
-// unknown, which the index could not reconstruct, and stores them in kvs without their values.
-func lookUpKeysOnly(kvs []mvccpb.RawKeyValue, unknown []unknownRecord, record func(Revision) []byte) {
-	slices.SortFunc(unknown, func(a, b unknownRecord) int { return a.rev.Compare(b.rev) })
-	var memory []byte
-	for _, u := range unknown {
-		begin := len(memory)
-		memory = mustFind(u.rev, record).AppendWithoutValue(memory)
-		kvs[u.i] = memory[begin:]
-	}
-}
-
-func mustFind(rev Revision, record func(Revision) []byte) mvccpb.RawKeyValue {
-	found := record(rev)
-	if found == nil {
-		panic(fmt.Sprintf("mvcc: revision %v is in the index but not in the backend", rev))
-	}
-	return found
 }

@@ -37,8 +37,7 @@ func (s *Store) HashByRev(rev int64) (sum uint32, currentRev, compactRev int64, 
 // function that does the slow work of hashing that state. The caller must call the function exactly
 // once. Until that call, compactions that start after BeginHash cannot remove any records.
 func (s *Store) BeginHash(rev int64) (finish func() (sum uint32, currentRev, compactRev int64, err error)) {
-	txn := s.newReadTxn()
-	txn.begin()
+	txn := s.beginRead()
 	return func() (uint32, int64, int64, error) { return s.hashIn(txn, rev) }
 }
 

@@ -1,6 +1,9 @@
 package mvcc
 
 import (
+	"fmt"
+	"slices"
+
 	"insideetcd/ch01-intro/api/mvccpb"
 	"insideetcd/ch06-storage/backend"
 	"insideetcd/ch06-storage/interval"
@@ -34,8 +37,8 @@ func (r *readers) seal() {
 //
 // Its revision is fixed before its backend transaction begins, so the backend transaction contains
 // at least all changes up to that revision. It may contain later changes too, but a lookup in the key
-// index never leads to them. The backend transaction begins only when the first record is read, so a
-// read that needs no records, such as a count, never starts a backend transaction.
+// index never leads to them. The backend transaction begins only when the first record is read. Until
+// then, the read cannot hold up a commit, which matters for [Store.BeginHash].
 type storeTxnRead struct {
 	s        *Store
 	tx       backend.ReadTx
@@ -48,30 +51,21 @@ type storeTxnRead struct {
 }
 
 // Read begins a read transaction at the current revision. The caller must End it.
-func (s *Store) Read() TxnRead {
-	t := s.newReadTxn()
-	t.begin()
-	return t
-}
+func (s *Store) Read() TxnRead { return s.beginRead() }
 
 // Range reads the keys in iv, in a transaction of its own. It returns [ErrCompacted] or
 // [ErrFutureRev] if ro.Rev is not available.
 func (s *Store) Range(iv interval.Interval, ro RangeOptions) (RangeResult, error) {
-	t := s.idleReads.Get().(*storeTxnRead)
-	defer s.idleReads.Put(t)
-	t.begin()
+	t := s.beginRead()
 	defer t.End()
 	return t.Range(iv, ro)
 }
 
-func (s *Store) newReadTxn() *storeTxnRead { return &storeTxnRead{s: s, tx: s.b.ReadTx()} }
-
-func (t *storeTxnRead) begin() {
-	s := t.s
+func (s *Store) beginRead() *storeTxnRead {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.readers.open++
-	t.firstRev, t.rev, t.readers = s.compactRev, s.currentRev, s.readers
+	return &storeTxnRead{s: s, tx: s.b.ReadTx(), firstRev: s.compactRev, rev: s.currentRev, readers: s.readers}
 }
 
 func (t *storeTxnRead) FirstRev() int64 { return t.firstRev }
@@ -91,9 +85,7 @@ func (t *storeTxnRead) End() {
 	t.s.mu.Unlock()
 
 	countOps(t.ranges, 0, 0)
-	t.pinned = false
 	t.readers = nil
-	t.ranges = 0
 }
 
 func (t *storeTxnRead) Range(iv interval.Interval, ro RangeOptions) (RangeResult, error) {
@@ -137,9 +129,7 @@ func rangeKeys(
 	var kvs []mvccpb.RawKeyValue
 	var total int64
 	if ro.KeysOnly {
-		var unknown []unknownRecord
-		kvs, unknown, total = x.keysOnly(iv, at, ro.Limit)
-		lookUpKeysOnly(kvs, unknown, record)
+		kvs, total = lookUpKeysOnly(x, record, iv, at, ro.Limit)
 	} else {
 		var revs []Revision
 		revs, total = x.Revisions(iv, at, ro.Limit)
@@ -149,4 +139,23 @@ func rangeKeys(
 	list := copyRecords(kvs, ro)
 	list.Count, list.Rev = total, rev
 	return list, nil
+}
+
+// lookUp calls the record function once for each of revs, and returns the results in the order of
+// revs. The calls are made in revision order, because that is how the backend stores the records.
+func lookUp(revs []Revision, record func(Revision) []byte) []mvccpb.RawKeyValue {
+	order := make([]int, len(revs))
+	for i := range order {
+		order[i] = i
+	}
+	slices.SortFunc(order, func(a, b int) int { return revs[a].Compare(revs[b]) })
+
+	kvs := make([]mvccpb.RawKeyValue, len(revs))
+	for _, i := range order {
+		kvs[i] = record(revs[i])
+		if kvs[i] == nil {
+			panic(fmt.Sprintf("mvcc: revision %v is in the index but not in the backend", revs[i]))
+		}
+	}
+	return kvs
 }

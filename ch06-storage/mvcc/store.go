@@ -85,8 +85,6 @@ type Store struct {
 	compactions []*compaction   // unfinished compactions, oldest first
 	compacted   <-chan struct{} // closed when all compactions started so far have finished
 
-	idleReads sync.Pool // reusable *storeTxnRead values
-
 	stop     chan struct{}
 	stopOnce sync.Once
 	jobs     sync.WaitGroup
@@ -119,7 +117,6 @@ func NewStore(lg *slog.Logger, b backend.Backend, cfg Config) (*Store, error) {
 		compacted:  done,
 		stop:       make(chan struct{}),
 	}
-	s.idleReads.New = func() any { return s.newReadTxn() }
 
 	if err := s.restore(); err != nil {
 		return nil, fmt.Errorf("mvcc: cannot restore the store: %w", err)

@@ -8,7 +8,6 @@ import (
 
 	"github.com/google/btree"
 
-	"insideetcd/ch01-intro/api/mvccpb"
 	"insideetcd/ch06-storage/interval"
 )
 
@@ -19,10 +18,14 @@ import (
 // Writers only add revisions above r, and a compaction waits for all older readers before it
 // removes anything.
 //
-// The keys are grouped into blocks (see block.go) so that they can be counted quickly, and the
-// blocks are kept in a B-tree. Each block is responsible for the keys from its own lower bound
-// (treeItem.from) up to the next block's lower bound. The first block has no lower bound and is never
-// removed, so every possible key belongs to some block.
+// In the book (§6.2.1), the index is a B-tree with one item for each key. But every range response
+// says how many keys match, even if it returns only a few of them, so a client that lists the keys
+// page by page makes that tree visit all the remaining keys for each page. Here an item is a [block]
+// of adjacent keys that knows its own count.
+//
+// Each block is responsible for the keys from its own lower bound (treeItem.from) up to the next
+// block's lower bound. The first block has no lower bound and is never removed, so every possible key
+// belongs to some block.
 type treeIndex struct {
 	mu         sync.RWMutex
 	tree       *btree.BTreeG[treeItem]
@@ -236,39 +239,6 @@ func (x *treeIndex) Revisions(iv interval.Interval, at, limit int64) (revs []Rev
 	revs = make([]Revision, 0, wanted)
 	x.visitLive(iv, at, wanted, func(_ *block, _ int, rev Revision) { revs = append(revs, rev) })
 	return revs, total
-}
-
-// An unknownRecord is a record that the index cannot reconstruct, and that must be read from disk.
-type unknownRecord struct {
-	i   int // position in the result
-	rev Revision
-}
-
-// keyOnlyBytes is an estimate of a record's size without its value, used for preallocation.
-const keyOnlyBytes = 48
-
-// keysOnly is like [treeIndex.Revisions], but for a read that needs no values. Where it can, it builds
-// the records directly from the index. The remaining records are left nil in kvs, and are listed in
-// unknown so that the caller can read them from disk.
-func (x *treeIndex) keysOnly(
-	iv interval.Interval, at, limit int64,
-) (kvs []mvccpb.RawKeyValue, unknown []unknownRecord, total int64) {
-	wanted, total := x.wanted(iv, at, limit)
-	kvs = make([]mvccpb.RawKeyValue, 0, wanted)
-	memory := make([]byte, 0, wanted*keyOnlyBytes) // earlier records stay valid if this is reallocated
-
-	x.visitLive(iv, at, wanted, func(b *block, i int, rev Revision) {
-		begin := len(memory)
-		var isKnown bool
-		memory, isKnown = b.appendKeyOnly(memory, i, rev)
-		if isKnown {
-			kvs = append(kvs, memory[begin:])
-			return
-		}
-		unknown = append(unknown, unknownRecord{len(kvs), rev})
-		kvs = append(kvs, nil)
-	})
-	return kvs, unknown, total
 }
 
 // wanted returns how many keys a read of iv should return, and how many it would return without the

@@ -70,26 +70,27 @@ func TestAKeyPutOnceIsSmall(t *testing.T) {
 func TestRecordsThatMayHaveALeaseAreRead(t *testing.T) {
 	x := newTreeIndex()
 	x.blockLimit = 4
-	read := func() (places []int) {
-		_, unknown, _ := x.keysOnly(interval.All(), 100, 0) // Read at revision 100, without a limit.
-		for _, u := range unknown {
-			places = append(places, u.i)
+	read := func() (fetched []int64) {
+		record := func(rev Revision) []byte {
+			fetched = append(fetched, rev.Main)
+			return []byte{}
 		}
-		return places
+		lookUpKeysOnly(x, record, interval.All(), 100, 0) // Read at revision 100, without a limit.
+		return fetched
 	}
 
-	// The keys fill two blocks, and only h has a lease. Calling read() gives the positions of the keys
-	// whose records have to be read.
+	// The keys fill two blocks, and only h has a lease. Calling read() gives the revisions of the records
+	// that have to be read, from 2 for a to 9 for h.
 	for i, key := range []string{"a", "b", "c", "d", "e", "f", "g", "h"} {
 		x.put([]byte(key), Revision{Main: int64(i) + 2}, key == "h")
 	}
-	require.Equal(t, []int{4, 5, 6, 7}, read(), "invariant 4 of block: the block of h")
+	require.Equal(t, []int64{6, 7, 8, 9}, read(), "invariant 4 of block: the block of h")
 	for i, key := range []string{"a", "b", "c", "e", "f", "g"} {
 		x.tombstone([]byte(key), Revision{Main: int64(i) + 20, Tombstone: true})
 	}
 	compactIndex(x, 50)
 	require.Equal(t, 1, x.tree.Len())
-	require.Equal(t, []int{0, 1}, read(), "invariant 4 of block: d is in that block now")
+	require.Equal(t, []int64{5, 9}, read(), "invariant 4 of block: d is in that block now")
 }
 
 // Counting keys should use the totals of whole blocks. It may examine individual keys only in blocks

@@ -110,8 +110,7 @@ func (s *WatchableStore) planRound() (watchers []*watcher, target int64, isServe
 // events that each watcher wants to that watcher's batch. The watchers must be sorted by minRev, the
 // next revision that they need.
 func (s *Store) readChunk(watchers []*watcher, target int64, limit chunkLimit) historyChunk {
-	t := s.newReadTxn()
-	t.begin()
+	t := s.beginRead()
 	defer t.End()
 
 	chunk := historyChunk{end: target, compactRev: t.firstRev}

@@ -157,7 +157,7 @@ func (s *WatchableStore) Commit() { s.store.Load().Commit() }
 func (s *WatchableStore) Read() TxnRead {
 	s.replacing.RLock()
 	defer s.replacing.RUnlock()
-	t := s.store.Load().Read().(*storeTxnRead)
+	t := s.store.Load().beginRead()
 	t.pin() // begin the backend transaction now, so that closing a replaced backend waits for t
 	return t
 }
@@ -213,9 +213,7 @@ func (s *WatchableStore) Generations(key []byte) [][]Revision {
 // previousRecord returns a copy of the record that c replaced, or nil. See
 // storeTxnRead.previousRecord for details.
 func (s *Store) previousRecord(c Change) mvccpb.RawKeyValue {
-	t := s.idleReads.Get().(*storeTxnRead)
-	defer s.idleReads.Put(t)
-	t.begin()
+	t := s.beginRead()
 	defer t.End()
 	record := t.previousRecord(c.Rev, c.Record)
 	return append(mvccpb.RawKeyValue(nil), record...)
