@@ -20,7 +20,8 @@ type outboxSlot struct {
 }
 
 // A joiner concatenates two lists of events. It caches the last result, because watchers of the same
-// keys ask for the same concatenation one after another, and can then share a single list. In this
+// keys ask for the same concatenation one after another, and can then share a single list. Otherwise
+// each watcher would need a list of its own, which the outbox's limit does not account for. In this
 // example, each event is shown as its revision:
 //
 //	[5.0] and [6.0] → [5.0 6.0]            for the first watcher

@@ -3,6 +3,7 @@ package mvcc
 import (
 	"bytes"
 	"fmt"
+	"slices"
 
 	"insideetcd/ch01-intro/api/mvccpb"
 	"insideetcd/ch06-storage/backend"
@@ -81,14 +82,21 @@ const (
 // A restorer loads the history from disk into the key index. The records arrive in revision order,
 // but the index is in key order. Adding the records one at a time would touch a different block of the
 // index for each, and miss the processor's cache every time. Instead the records are collected in
-// batches and sorted by key, so that each block is updated once per batch (see fast_restore.go).
+// batches, and each batch is sorted by key before it is added.
 type restorer struct {
-	s      *Store
-	limit  int    // maximum length of batch
-	last   []byte // backend key of the previous record
-	batch  []restoredChange
-	names  []byte           // storage for the keys in batch
-	sorted []restoredChange // scratch space for sorting batch
+	s     *Store
+	limit int    // maximum length of batch
+	last  []byte // backend key of the previous record
+	batch []restoredChange
+	names []byte // storage for the keys in batch
+}
+
+// A restoredChange is what the key index needs to know about a record that was read from disk.
+type restoredChange struct {
+	key    []byte
+	rev    Revision
+	open   generation // the key's create revision and version after the change
+	leased bool       // whether the record has a lease, or anything else that the index does not store
 }
 
 // add validates the next record from the "key" bucket, and adds it to the restorer's current batch.
@@ -110,6 +118,21 @@ func (r *restorer) add(k, v []byte) error {
 	record.key = r.names[len(r.names)-len(record.key):] // a copy, so that the file's pages can be unmapped
 	r.batch = append(r.batch, record)
 	return nil
+}
+
+// flush adds the batch to the key index, and empties the batch. The changes to each key must be added
+// in the order in which they happened.
+func (r *restorer) flush() {
+	slices.SortFunc(r.batch, func(a, b restoredChange) int {
+		if order := bytes.Compare(a.key, b.key); order != 0 {
+			return order
+		}
+		return a.rev.Compare(b.rev)
+	})
+	for _, change := range r.batch {
+		r.s.kvindex.restore(change)
+	}
+	r.batch, r.names = r.batch[:0], r.names[:0]
 }
 
 // readRecord decodes and validates the parts of a record that the key index needs.

@@ -138,6 +138,18 @@ func (x *treeIndex) tombstone(key []byte, rev Revision) (before generation) {
 	return before
 }
 
+// restore records a change that was read from disk. Unlike [treeIndex.put], it takes the [generation]
+// from the record, because a compaction may have removed the key's earlier changes.
+func (x *treeIndex) restore(c restoredChange) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	b, i := x.findOrAdd(c.key)
+	b.leased = b.leased || c.leased
+	wasLive := b.keys[i].isLive()
+	b.keys[i].append(c.rev, c.open)
+	b.updateCounts(i, wasLive)
+}
+
 // undo removes the newest change to key, when the transaction that made the change is aborted.
 func (x *treeIndex) undo(key []byte, before generation) {
 	x.mu.Lock()

@@ -269,7 +269,6 @@ func (c *plainHistory) Reload(t *rapid.T) {
 		}
 	}
 	sortByRevision(all)
-	var batch []restoredChange
 	for _, change := range all {
 		open := generation{}
 		// A real record would supply the generation. Only that of a key's newest record matters.
@@ -279,13 +278,7 @@ func (c *plainHistory) Reload(t *rapid.T) {
 				open = generation{1, 1}
 			}
 		}
-		batch = append(batch, restoredChange{change.key, change.rev, open, false})
-	}
-	for len(batch) > 0 {
-		n := rapid.IntRange(1, len(batch)).Draw(t, "batch")
-		slices.SortStableFunc(batch[:n], func(a, b restoredChange) int { return bytes.Compare(a.key, b.key) })
-		fresh.restore(batch[:n])
-		batch = batch[n:]
+		fresh.restore(restoredChange{change.key, change.rev, open, false})
 	}
 	require.Equal(t, contents(c.x), contents(fresh))
 	c.x, c.last = fresh, nil
