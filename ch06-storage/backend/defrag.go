@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"time"
 
 	bolt "go.etcd.io/bbolt"
@@ -83,7 +84,7 @@ type defrag struct {
 	queue     changes    // changes that are waiting to be applied to the copy
 	spare     changes    // the previous step's queue, kept so that its memory can be reused
 
-	mappedBytes   int // bytes read from the original since the last call to unmapPages
+	mappedBytes   int // bytes read from the original since readAhead last released their pages
 	unsyncedBytes int // bytes written to the copy since a step last synced it
 }
 
@@ -96,6 +97,29 @@ type keyRange struct{ bucket, from, last []byte }
 // A change is an operation to apply to a defragmentation's copy of the database. It is normally a
 // put. If value is nil, it deletes the key, and if key is nil too, it only creates the bucket.
 type change struct{ bucket, key, value []byte }
+
+// The changes type is a list of writes whose keys and values share one reusable buffer. If each key
+// and value were allocated separately, a defragmentation would produce at least as much garbage as
+// the database has data.
+type changes struct {
+	all  []change
+	data []byte
+}
+
+// keep copies b into the shared buffer and returns the copy, which is nil only if b is nil.
+func (c *changes) keep(b []byte) []byte {
+	if len(b) == 0 {
+		return slices.Clone(b)
+	}
+	c.data = append(c.data, b...)
+	return c.data[len(c.data)-len(b):]
+}
+
+// size returns the total size of the keys and values in bytes.
+func (c *changes) size() int { return len(c.data) }
+
+// emptied returns an empty list that reuses c's memory.
+func (c *changes) emptied() changes { return changes{c.all[:0], c.data[:0]} }
 
 // enqueue appends a change to the queue. It does nothing if d is nil, so that the batch can call
 // enqueue without checking whether a defragmentation is running. The key and value are copied, because
@@ -211,7 +235,7 @@ func (b *backend) beginDefrag() error {
 // produce changes faster than the new file absorbs them, the queue would grow without bound. When the
 // backlog is too large, copyChunk therefore keeps the batch lock until the chunk has been written.
 func (b *backend) copyChunk(d *defrag) error {
-	b.readAhead(d)
+	b.readAhead(d) // only an optimization, which brings the chunk's pages into memory
 
 	b.batch.Mutex.Lock()
 	writersActive := len(d.queue.all) > 0

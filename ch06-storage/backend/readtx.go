@@ -160,8 +160,9 @@ func (t *concurrentReadTx) UnsafeRange(bucket Bucket, key, endKey []byte, limit 
 }
 
 // UnsafeForEach implements ReadTx. A call may read the whole file, as happens at every startup. To
-// limit memory use, the method therefore periodically unmaps the pages that it has read. Slices that
-// the visitor has kept remain valid, because their pages are mapped again on demand.
+// limit memory use, the method therefore periodically unmaps the pages that it has read. That is only
+// an optimization. Slices that the visitor has kept remain valid, because their pages are mapped again
+// on demand.
 func (t *concurrentReadTx) UnsafeForEach(bucket Bucket, visitor func(k, v []byte) error) error {
 	visited := 0 // bytes since the last call of unmapPages
 	return forEach(visitor, func(fn func(k, v []byte) bool) {
