@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"google.golang.org/protobuf/encoding/protowire"
+
+	"insideetcd/ch01-intro/api/wire"
 )
 
 // These are the values of walpb.Record.Type. The type determines what a record's data contains.
@@ -44,11 +46,15 @@ const (
 	// maxPadBytes is the most padding that a frame can need.
 	maxPadBytes = 7
 
-	// These are the protobuf tags of walpb.Record's fields. A tag is the field number shifted left
-	// by three bits, combined with the wire type.
-	typeTag = 1<<3 | varintType
-	crcTag  = 2<<3 | varintType
-	dataTag = 3<<3 | bytesType
+	// These are the protobuf field numbers of walpb.Record.
+	typeField = 1
+	crcField  = 2
+	dataField = 3
+
+	// A tag is the field number shifted left by three bits, combined with the wire type.
+	typeTag = typeField<<3 | varintType
+	crcTag  = crcField<<3 | varintType
+	dataTag = dataField<<3 | bytesType
 
 	varintType = 0
 	bytesType  = 2
@@ -96,7 +102,7 @@ func appendFrame[M message](b []byte, crc uint32, typ int64, m M) ([]byte, uint3
 
 	front := make([]byte, lengthFieldBytes, 32) // closeFrame fills in the length field
 	front = appendHead(front, typ, crc)
-	front = protowire.AppendVarint(append(front, dataTag), uint64(len(data)))
+	front = wire.AppendNested(front, dataField, len(data))
 	b = slices.Insert(b, start, front...)
 	return closeFrame(b, start), crc
 }
@@ -110,7 +116,8 @@ func appendEmptyFrame(b []byte, crc uint32, typ int64) []byte {
 }
 
 func appendHead(b []byte, typ int64, crc uint32) []byte {
-	return protowire.AppendVarint(append(b, typeTag, byte(typ), crcTag), uint64(crc))
+	b = wire.AppendVarint(b, typeField, uint64(typ))
+	return wire.AppendVarint(b, crcField, uint64(crc))
 }
 
 var padding [maxPadBytes]byte

@@ -4,8 +4,7 @@ import (
 	"fmt"
 
 	"insideetcd/ch01-intro/api/mvccpb"
-
-	"google.golang.org/protobuf/encoding/protowire"
+	"insideetcd/ch01-intro/api/wire"
 )
 
 // These are the protobuf field numbers of mvccpb.Event.
@@ -33,7 +32,15 @@ func (e Event) IsDelete() bool {
 
 // KV returns the key-value that the event is about. The result shares memory with e. For a deletion,
 // only the key and the mod revision are set.
-func (e Event) KV() mvccpb.RawKeyValue { return e.field(fieldEventKV) }
+func (e Event) KV() mvccpb.RawKeyValue {
+	d := wire.NewDecoder("mvccpb.Event", e).Aliasing()
+	for d.Next() {
+		if d.Field() == fieldEventKV {
+			return d.Bytes()
+		}
+	}
+	return nil
+}
 
 // Decode returns the event as a message that shares no memory with e.
 func (e Event) Decode() (*mvccpb.Event, error) {
@@ -44,24 +51,15 @@ func (e Event) Decode() (*mvccpb.Event, error) {
 	return event, nil
 }
 
-// field returns the contents of a length-delimited field, or nil if e does not have that field.
-func (e Event) field(want protowire.Number) []byte {
-	for rest := []byte(e); len(rest) > 0; {
-		num, typ, n := protowire.ConsumeTag(rest)
-		if n < 0 {
-			break
-		}
-		size := protowire.ConsumeFieldValue(num, typ, rest[n:])
-		if size < 0 {
-			break
-		}
-		if num == want && typ == protowire.BytesType {
-			value, _ := protowire.ConsumeBytes(rest[n:])
-			return value[:len(value):len(value)]
-		}
-		rest = rest[n+size:]
+// eventOf encodes the event for the record at rev. The result shares no memory with the record.
+func eventOf(rev Revision, record mvccpb.RawKeyValue) Event {
+	var b []byte // the type of a put is zero, and so is left out of the encoding
+	if rev.Tombstone {
+		b = wire.AppendVarint(b, fieldEventType, uint64(mvccpb.DELETE))
+		kv := mvccpb.KeyValue{Key: record.Key(), ModRevision: rev.Main}
+		record = kv.Encode()
 	}
-	return nil
+	return wire.AppendBytes(b, fieldEventKV, record)
 }
 
 // withPrevKV returns a copy of e whose prev_kv field is record. If record is nil, it returns e
@@ -70,35 +68,6 @@ func (e Event) withPrevKV(record mvccpb.RawKeyValue) Event {
 	if record == nil {
 		return e
 	}
-	b := append(make(Event, 0, len(e)+1+protowire.SizeBytes(len(record))), e...)
-	b = protowire.AppendTag(b, fieldEventPrevKV, protowire.BytesType)
-	return protowire.AppendBytes(b, record)
-}
-
-// eventOf encodes the event for a record that was read from the backend. The result shares no memory
-// with the record.
-func eventOf(rev Revision, record mvccpb.RawKeyValue) Event {
-	if rev.Tombstone {
-		return encodeTombstone(rev, record.Key()).event
-	}
-	b := make(Event, 0, eventFrameSize(rev, len(record))+len(record))
-	return append(appendEventFrame(b, rev, len(record)), record...)
-}
-
-// appendEventFrame appends the part of an encoded event that precedes its key-value. The size argument
-// is the key-value's length. For a put, the event type is zero and so is left out of the encoding.
-func appendEventFrame(b []byte, rev Revision, size int) []byte {
-	if rev.Tombstone {
-		b = appendInt(b, fieldEventType, int64(mvccpb.Event_DELETE))
-	}
-	b = protowire.AppendTag(b, fieldEventKV, protowire.BytesType)
-	return protowire.AppendVarint(b, uint64(size))
-}
-
-func eventFrameSize(rev Revision, size int) int {
-	n := 1 + protowire.SizeVarint(uint64(size))
-	if rev.Tombstone {
-		n += intSize(int64(mvccpb.Event_DELETE))
-	}
-	return n
+	b := make([]byte, 0, len(e)+wire.SizeBytes(fieldEventPrevKV, record))
+	return wire.AppendBytes(append(b, e...), fieldEventPrevKV, record)
 }

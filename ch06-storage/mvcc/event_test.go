@@ -22,26 +22,23 @@ func TestEventsAreEncodedAsGenerated(t *testing.T) {
 		want := &mvccpb.Event{Kv: &mvccpb.KeyValue{
 			Key: key, Value: value, Lease: lease, CreateRevision: 1, ModRevision: rev.Main, Version: 3,
 		}}
-		encoded := encodePut(rev, generation{1, 3}, key, value, lease)
+		record := encodePut(rev, generation{1, 3}, key, value, lease)
 		if rev.Tombstone {
 			want = &mvccpb.Event{Type: mvccpb.Event_DELETE, Kv: &mvccpb.KeyValue{Key: key, ModRevision: rev.Main}}
-			encoded = encodeTombstone(rev, key)
+			record = encodeTombstone(key)
 		}
-		requireEncodes(t, want, encoded.event)
-		require.Equal(t, cap(encoded.event), len(encoded.event), "the size was computed exactly")
-		again := eventOf(rev, encoded.record)
-		require.Equal(t, encoded.event, again)
-		require.Equal(t, cap(again), len(again), "the size was computed exactly")
+		event := eventOf(rev, record)
+		requireEncodes(t, want, event)
 
 		want.PrevKv = &mvccpb.KeyValue{
 			Key: key, Value: draw("previous value", 0), ModRevision: 2, CreateRevision: 2, Version: 1,
 		}
 		previous, err := want.PrevKv.MarshalVT()
 		require.NoError(t, err)
-		withPrev := encoded.event.withPrevKV(previous)
+		withPrev := event.withPrevKV(previous)
 		requireEncodes(t, want, withPrev)
 		require.Equal(t, cap(withPrev), len(withPrev), "the size was computed exactly")
-		require.Equal(t, encoded.event, encoded.event.withPrevKV(nil))
+		require.Equal(t, event, event.withPrevKV(nil))
 	})
 }
 
@@ -52,7 +49,6 @@ func requireEncodes(t require.TestingT, want *mvccpb.Event, got Event) {
 	require.Equal(t, want.Type == mvccpb.Event_DELETE, got.IsDelete())
 	require.Equal(t, want.Kv.Key, got.KV().Key())
 	require.Equal(t, want.Kv.ModRevision, got.KV().ModRevision())
-	require.Equal(t, want.PrevKv == nil, got.field(fieldEventPrevKV) == nil)
 	decoded, err := got.Decode()
 	require.NoError(t, err)
 	require.True(t, want.EqualVT(decoded))
@@ -64,11 +60,12 @@ func requireEncodes(t require.TestingT, want *mvccpb.Event, got Event) {
 // key-value has 0a (key), 10 (create revision), 18 (mod revision), 20 (version) and 2a (value). The tag of a
 // message or a string is followed by its length.
 func TestEventDocExample(t *testing.T) {
-	put := encodePut(Revision{Main: 2}, generation{2, 1}, []byte("k"), []byte("v"), 0)
-	require.Equal(t, "\x12\x0c\x0a\x01k\x10\x02\x18\x02\x20\x01\x2a\x01v", string(put.event))
-	deleted := encodeTombstone(Revision{Main: 3, Tombstone: true}, []byte("k"))
-	require.Equal(t, "\x08\x01\x12\x05\x0a\x01k\x18\x03", string(deleted.event))
-	require.Equal(t, string(deleted.event)+"\x1a\x0c"+string(put.record), string(deleted.event.withPrevKV(put.record)))
+	record := encodePut(Revision{Main: 2}, generation{2, 1}, []byte("k"), []byte("v"), 0)
+	put := eventOf(Revision{Main: 2}, record)
+	require.Equal(t, "\x12\x0c\x0a\x01k\x10\x02\x18\x02\x20\x01\x2a\x01v", string(put))
+	deleted := eventOf(Revision{Main: 3, Tombstone: true}, encodeTombstone([]byte("k")))
+	require.Equal(t, "\x08\x01\x12\x05\x0a\x01k\x18\x03", string(deleted))
+	require.Equal(t, string(deleted)+"\x1a\x0c"+string(record), string(deleted.withPrevKV(record)))
 }
 
 // Decoding a damaged event fails, and the accessors return zero values instead of panicking. The bytes 0x12

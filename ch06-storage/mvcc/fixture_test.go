@@ -141,7 +141,7 @@ func TestHashKVCoversKeysLiveAtTheRequestedRevision(t *testing.T) {
 	want.Write([]byte("key"))
 	b := encodePut(Revision{Main: 3}, generation{3, 1}, []byte("b"), []byte("1"), 0)
 	a := encodePut(Revision{Main: 4}, generation{2, 2}, []byte("a"), []byte("2"), 0)
-	for _, part := range [][]byte{b.revision, b.record, a.revision, a.record} {
+	for _, part := range [][]byte{Revision{Main: 3}.AppendTo(nil), b, Revision{Main: 4}.AppendTo(nil), a} {
 		want.Write(part)
 	}
 	hash, _, _, err := m.HashByRev(4)

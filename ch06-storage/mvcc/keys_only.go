@@ -2,6 +2,7 @@ package mvcc
 
 import (
 	"insideetcd/ch01-intro/api/mvccpb"
+	"insideetcd/ch01-intro/api/wire"
 	"insideetcd/ch06-storage/interval"
 )
 
@@ -41,4 +42,13 @@ func lookUpKeysOnly(
 		kvs[positions[i]] = memory[begin:]
 	}
 	return kvs, total
+}
+
+// appendHead appends the fields of a put's record that come before the value. These are exactly the
+// fields that the in-memory key index stores too. Their numbers are those of mvccpb.KeyValue.
+func appendHead(b []byte, rev Revision, open generation, key []byte) []byte {
+	b = wire.AppendBytes(b, 1, key)
+	b = wire.AppendVarint(b, 2, uint64(open.created))
+	b = wire.AppendVarint(b, 3, uint64(rev.Main))
+	return wire.AppendVarint(b, 4, uint64(open.ver))
 }

@@ -24,22 +24,17 @@ type RangeOptions struct {
 	Count    bool  // return only the number of keys
 	KeysOnly bool  // omit the values
 
-	// FrameTag, if nonzero, asks for the result to include the records as ready-made protobuf, in
-	// RangeResult.Framed. The value is the tag of the repeated field in which the caller will send the
-	// records.
-	FrameTag byte
+	// Borrow, if set, is called with the records in key order, and RangeResult.KVs stays empty. This
+	// lets a caller choose the records that it needs and copy them to where it needs them. Borrow may
+	// rearrange the slice, but the bytes of the records belong to the store. They must not be modified,
+	// and are valid only until Borrow returns. Borrow must not call the store.
+	Borrow func(records []mvccpb.RawKeyValue)
 }
 
 // A RangeResult holds the keys that were read from an interval.
 type RangeResult struct {
-	// KVs holds copies of the records, in key order. They share one allocation, so retaining any
-	// of them retains them all.
+	// KVs holds copies of the records, in key order.
 	KVs []mvccpb.RawKeyValue
-
-	// Framed is the buffer that KVs points into, and is set only if RangeOptions.FrameTag is nonzero.
-	// Each record in it is preceded by that tag and the record's length, so the buffer can be sent
-	// without further encoding. A caller that has finished with the result may Recycle the buffer.
-	Framed []byte
 
 	// Count is the number of keys in the interval, regardless of the limit.
 	Count int64
@@ -102,7 +97,6 @@ type TxnWrite interface {
 type Change struct {
 	Rev    Revision
 	Record mvccpb.RawKeyValue // contains only the key if the change is a deletion
-	Event  Event              // the event that watchers receive
 }
 
 // KV is the interface through which the layers above use the store. Its methods are safe for

@@ -1,6 +1,7 @@
 package mvcc
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
 
@@ -108,8 +109,8 @@ func (t *storeTxnRead) record(rev Revision) []byte {
 }
 
 // rangeKeys implements Range for both read and write transactions, where rev is the transaction's
-// revision. It calls record to fetch each record, and returns copies, because the original bytes are
-// valid only until the transaction ends.
+// revision. It calls record to fetch each record. Those bytes are valid only until the transaction
+// ends, so they are either lent to ro.Borrow or copied.
 func rangeKeys(
 	x *treeIndex, record func(Revision) []byte, firstRev, rev int64, iv interval.Interval, ro RangeOptions,
 ) (RangeResult, error) {
@@ -136,9 +137,19 @@ func rangeKeys(
 		kvs = lookUp(revs, record)
 	}
 
-	list := copyRecords(kvs, ro)
-	list.Count, list.Rev = total, rev
-	return list, nil
+	if ro.Borrow != nil {
+		ro.Borrow(kvs)
+		return RangeResult{Count: total, Rev: rev}, nil
+	}
+	return RangeResult{KVs: copyRecords(kvs), Count: total, Rev: rev}, nil
+}
+
+// copyRecords returns copies of records, which remain valid after the transaction has ended.
+func copyRecords(records []mvccpb.RawKeyValue) (copies []mvccpb.RawKeyValue) {
+	for _, record := range records {
+		copies = append(copies, bytes.Clone(record))
+	}
+	return copies
 }
 
 // lookUp calls the record function once for each of revs, and returns the results in the order of

@@ -256,7 +256,7 @@ func TestDamagedFileIsRefused(t *testing.T) {
 		return func(tx *bolt.Tx) error { return tx.Bucket([]byte("key")).Put(rev.AppendTo(nil), record) }
 	}
 	put := func(rev Revision) []byte {
-		return encodePut(rev, generation{1, 1}, []byte("k"), []byte("value"), 7).record
+		return encodePut(rev, generation{1, 1}, []byte("k"), []byte("value"), 7)
 	}
 	nine := Revision{Main: 9}
 	for name, c := range map[string]struct {

@@ -74,7 +74,7 @@ func (s *watched) record(_ int64, changes []Change) {
 	events := make([]*mvccpb.Event, len(changes))
 	for i, c := range changes {
 		var err error
-		events[i], err = c.Event.Decode()
+		events[i], err = eventOf(c.Rev, c.Record).Decode()
 		require.NoError(s.t, err)
 	}
 	require.NoError(s.t, s.history.Add(events...))

@@ -203,7 +203,7 @@ func (h *watchHub) commit(rev int64, changes []Change, past pastReader) {
 func eventsOf(changes []Change) []Event {
 	events := make([]Event, len(changes))
 	for i, change := range changes {
-		events[i] = change.Event
+		events[i] = eventOf(change.Rev, change.Record)
 	}
 	return events
 }

@@ -1,6 +1,7 @@
 package mvcc
 
 import (
+	"insideetcd/ch01-intro/api/mvccpb"
 	"insideetcd/ch01-intro/hop"
 	"insideetcd/ch06-storage/backend"
 	"insideetcd/ch06-storage/interval"
@@ -32,7 +33,7 @@ type storeTxnWrite struct {
 // A pendingChange is a change that has not been written to the backend yet.
 type pendingChange struct {
 	rev    Revision
-	data   encodedChange
+	record mvccpb.RawKeyValue
 	before generation // the key's create revision and version before the change, for undoing the change
 }
 
@@ -70,7 +71,7 @@ func (t *storeTxnWrite) Range(iv interval.Interval, ro RangeOptions) (RangeResul
 // from the backend otherwise.
 func (t *storeTxnWrite) record(rev Revision) []byte {
 	if rev.Main > t.beginRev {
-		return t.changes[rev.Sub].data.record
+		return t.changes[rev.Sub].record
 	}
 	t.scratch = rev.AppendTo(t.scratch[:0])
 	return t.batch.UnsafeGet(backend.BucketKey, t.scratch)
@@ -100,7 +101,7 @@ func (t *storeTxnWrite) DeleteRange(iv interval.Interval) (n, rev int64) {
 		next := t.nextRevision()
 		next.Tombstone = true
 		before := t.s.kvindex.tombstone(key, next)
-		t.changes = append(t.changes, pendingChange{next, encodeTombstone(next, key), before})
+		t.changes = append(t.changes, pendingChange{next, encodeTombstone(key), before})
 	}
 	t.keys -= len(keys)
 	return int64(len(keys)), t.Rev()
@@ -120,7 +121,8 @@ func (t *storeTxnWrite) End() {
 	t.done = true
 
 	for _, change := range t.changes {
-		t.batch.UnsafeSeqPut(backend.BucketKey, change.data.revision, change.data.record)
+		key := change.rev.AppendTo(make([]byte, 0, tombstoneBytes))
+		t.batch.UnsafeSeqPut(backend.BucketKey, key, change.record)
 	}
 	if t.consistentIndex != 0 {
 		t.batch.UnsafeSetConsistentIndex(t.consistentIndex)
@@ -151,7 +153,7 @@ func (t *storeTxnWrite) publish() {
 	}
 	changes := make([]Change, len(t.changes))
 	for i, change := range t.changes {
-		changes[i] = Change{Rev: change.rev, Record: change.data.record, Event: change.data.event}
+		changes[i] = Change{Rev: change.rev, Record: change.record}
 	}
 	s.cfg.OnCommit(t.beginRev+1, changes)
 }
@@ -163,7 +165,7 @@ func (t *storeTxnWrite) Abort() {
 	t.done = true
 	for i := len(t.changes) - 1; i >= 0; i-- {
 		change := t.changes[i]
-		t.s.kvindex.undo(change.data.record.Key(), change.before)
+		t.s.kvindex.undo(change.record.Key(), change.before)
 	}
 	t.batch.Unlock()
 	t.s.writeMu.Unlock()

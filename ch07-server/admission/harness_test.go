@@ -132,12 +132,14 @@ func (m *member) makeAccounts() {
 
 func (m *member) value(key string) string {
 	m.t.Helper()
-	resp, err := apply.Range(m.State.KV(), &pb.RangeRequest{Key: []byte(key)})
+	encoded, err := apply.Range(m.State.KV(), &pb.RangeRequest{Key: []byte(key)})
+	require.NoError(m.t, err)
+	resp, err := encoded.Proto()
 	require.NoError(m.t, err)
 	if len(resp.Kvs) == 0 {
 		return "<none>"
 	}
-	return string(resp.Kvs[0].Value())
+	return string(resp.Kvs[0].Value)
 }
 
 type userKey struct{}

@@ -151,7 +151,7 @@ func (c *Control) authStoreChanged(checkedAt auth.Version, refusal error) bool {
 // proposal, and therefore did nothing. If the transaction took the expected branch, tookOtherBranch
 // completes the response with the reads that were done in advance.
 func tookOtherBranch(prepared *apply.PreparedTxn, result apply.Result) bool {
-	resp, ok := result.Resp.(*apply.TxnResponse)
+	resp, ok := result.Resp.(*pb.TxnResponse)
 	return ok && prepared != nil && !prepared.Complete(resp)
 }
 

@@ -156,7 +156,7 @@ func TestRegression_S10_OldRevisionsAreReadBeforeTheProposal(t *testing.T) {
 	o := m.write(m.as(""), txn(), func() { m.commit(put("k2", "v")) }, compact)
 	require.False(t, apply.ReadsAtRevision(o.proposed[0].Txn), "invariant 4: no entry reads an old revision")
 	require.NoError(t, o.err, "the revision had not been compacted yet when it was read")
-	require.Equal(t, "old", string(o.response.(*apply.TxnResponse).Responses[0].Range.Kvs[0].Value()))
+	require.Equal(t, "old", string(o.response.(*pb.TxnResponse).Responses[0].GetResponseRange().Kvs[0].Value))
 
 	// If k changes before the entry is applied, the comparison selects the failure branch, whose read has not
 	// been done. The entry then writes nothing, and the transaction is proposed again.

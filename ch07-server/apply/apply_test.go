@@ -64,16 +64,18 @@ func (m *member) apply(r *pb.InternalRaftRequest) Result {
 	return m.a.Apply(m.index, r)
 }
 
-func (m *member) put(key, value string) *PutResponse {
+func (m *member) put(key, value string) *pb.PutResponse {
 	m.t.Helper()
 	res := m.apply(&pb.InternalRaftRequest{Put: &pb.PutRequest{Key: []byte(key), Value: []byte(value)}})
 	require.NoError(m.t, res.Err)
-	return res.Resp.(*PutResponse)
+	return res.Resp.(*pb.PutResponse)
 }
 
-func (m *member) get(r *pb.RangeRequest) *RangeResponse {
+func (m *member) get(r *pb.RangeRequest) *pb.RangeResponse {
 	m.t.Helper()
-	resp, err := Range(m.kv, r)
+	encoded, err := Range(m.kv, r)
+	require.NoError(m.t, err)
+	resp, err := encoded.Proto()
 	require.NoError(m.t, err)
 	return resp
 }
@@ -84,7 +86,7 @@ func (m *member) value(key string) string {
 	if len(resp.Kvs) == 0 {
 		return "<none>"
 	}
-	return string(resp.Kvs[0].Value())
+	return string(resp.Kvs[0].Value)
 }
 
 func (m *member) txn(r *pb.TxnRequest) Result { return m.apply(&pb.InternalRaftRequest{Txn: r}) }
@@ -130,13 +132,13 @@ func TestATransactionReadsItsOwnWritesButComparesTheStateBefore(t *testing.T) {
 		},
 	})
 	require.NoError(t, res.Err)
-	resp := res.Resp.(*TxnResponse)
+	resp := res.Resp.(*pb.TxnResponse)
 	require.True(t, resp.Succeeded)
-	require.Equal(t, "new", string(resp.Responses[1].Range.Kvs[0].Value()))
-	nested := resp.Responses[2].Txn
+	require.Equal(t, "new", string(resp.Responses[1].GetResponseRange().Kvs[0].Value))
+	nested := resp.Responses[2].GetResponseTxn()
 	require.True(t, nested.Succeeded)
-	require.EqualValues(t, 1, nested.Responses[0].DeleteRange.Deleted)
-	require.Empty(t, nested.Responses[1].Range.Kvs)
+	require.EqualValues(t, 1, nested.Responses[0].GetResponseDeleteRange().Deleted)
+	require.Empty(t, nested.Responses[1].GetResponseRange().Kvs)
 	require.EqualValues(t, 3, resp.Header.Revision, "all writes of a transaction share one revision")
 	require.Equal(t, "<none>", m.value("k"))
 }
@@ -215,7 +217,7 @@ func TestRangeSortsFiltersAndLimits(t *testing.T) {
 		resp := m.get(r)
 		require.EqualValues(t, 3, resp.Count, "Count must ignore the limit and the filters")
 		for _, kv := range resp.Kvs {
-			out += string(kv.Key())
+			out += string(kv.Key)
 		}
 		if resp.More {
 			out += "+"
@@ -242,8 +244,8 @@ func TestRangeSortsFiltersAndLimits(t *testing.T) {
 	require.Equal(t, "", keys(&pb.RangeRequest{CountOnly: true}))
 
 	resp := m.get(&pb.RangeRequest{Key: []byte("a"), KeysOnly: true})
-	require.Empty(t, resp.Kvs[0].Value())
-	require.EqualValues(t, 5, resp.Kvs[0].ModRevision())
+	require.Empty(t, resp.Kvs[0].Value)
+	require.EqualValues(t, 5, resp.Kvs[0].ModRevision)
 }
 
 // If a request has a sort target but no sort order, only the first Limit+1 keys are read and sorted, as in etcd
@@ -255,8 +257,8 @@ func TestATargetWithoutAnOrderSortsTheFirstKeys(t *testing.T) {
 	}
 	resp := m.get(&pb.RangeRequest{Key: []byte("a"), RangeEnd: []byte{0}, Limit: 2, SortTarget: pb.RangeRequest_MOD})
 	require.Len(t, resp.Kvs, 2)
-	require.Equal(t, "c", string(resp.Kvs[0].Key()))
-	require.Equal(t, "b", string(resp.Kvs[1].Key()))
+	require.Equal(t, "c", string(resp.Kvs[0].Key))
+	require.Equal(t, "b", string(resp.Kvs[1].Key))
 	require.True(t, resp.More)
 }
 

@@ -16,12 +16,11 @@
 //
 //	v3.go            ApplierV3, with puts, deletes, compactions and leases
 //	range.go         reading, filtering, sorting and limiting keys
+//	response.go      the response to a range, whose key-value pairs stay encoded
 //	txn.go           the three steps of a transaction
-//	response.go      responses, which hold key-value pairs in their stored encoding
 //	guard.go         rejecting entries while an alarm is active
 //	permission.go    permission checks, and the entries that change users and roles
 //	v2.go            ApplierV2
 //	prepared_txn.go  reading old revisions before a transaction is proposed
-//	fast_encode.go   encoding responses without decoding their key-value pairs
 //	limit_reads.go   limiting how much one transaction may read
 package apply

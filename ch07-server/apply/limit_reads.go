@@ -3,6 +3,7 @@ package apply
 import (
 	"errors"
 
+	"insideetcd/ch01-intro/api/mvccpb"
 	"insideetcd/ch06-storage/interval"
 	"insideetcd/ch06-storage/mvcc"
 )
@@ -12,6 +13,10 @@ import (
 // writes, every member would do so. The range that crosses the limit is still read in full, so a
 // transaction with a single range can read as much as an ordinary range request can.
 const maxReadBytes = 256 << 20
+
+// decodedPairBytes is roughly the memory that a decoded key-value pair needs in addition to its
+// contents. It counts toward maxReadBytes, because a range may consist of millions of tiny pairs.
+const decodedPairBytes = 128
 
 var (
 	// ErrTxnReadsTooMuch is returned for a transaction that has exceeded maxReadBytes before changing
@@ -25,7 +30,7 @@ var (
 
 // boundedReads wraps a transaction and enforces maxReadBytes, by returning empty results once the
 // limit has been exceeded. The limit applies only to reads whose results go into the response. Those
-// reads have a FrameTag in their options. Reads that a write depends on are never limited.
+// are the reads that borrow their records. Reads that a write depends on are never limited.
 type boundedReads struct {
 	mvcc.TxnWrite
 	bytes      int
@@ -33,11 +38,18 @@ type boundedReads struct {
 }
 
 func (t *boundedReads) Range(iv interval.Interval, ro mvcc.RangeOptions) (mvcc.RangeResult, error) {
-	if ro.FrameTag != 0 && t.bytes > maxReadBytes {
+	borrow := ro.Borrow
+	if borrow == nil {
+		return t.TxnWrite.Range(iv, ro)
+	}
+	if t.bytes > maxReadBytes {
 		t.isExceeded = true
 		return mvcc.RangeResult{}, nil
 	}
-	res, err := t.TxnWrite.Range(iv, ro)
-	t.bytes += len(res.Framed)
-	return res, err
+
+	ro.Borrow = func(records []mvccpb.RawKeyValue) {
+		t.bytes += sizeKvs(records) + len(records)*decodedPairBytes
+		borrow(records)
+	}
+	return t.TxnWrite.Range(iv, ro)
 }

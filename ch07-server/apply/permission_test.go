@@ -344,7 +344,7 @@ func TestATxnBoundToAnAuthRevisionHasTheSameResponse(t *testing.T) {
 	require.Empty(t, r.Failure, "the client's request must not be modified")
 	res := m.txn(bound)
 	require.NoError(t, res.Err)
-	resp := res.Resp.(*TxnResponse)
+	resp := res.Resp.(*pb.TxnResponse)
 	require.True(t, resp.Succeeded)
 	require.Len(t, resp.Responses, 1)
 	require.EqualValues(t, 2, m.kv.Rev())

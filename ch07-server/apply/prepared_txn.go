@@ -1,6 +1,8 @@
 package apply
 
 import (
+	"slices"
+
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch06-storage/lease"
 	"insideetcd/ch06-storage/mvcc"
@@ -22,7 +24,7 @@ type PreparedTxn struct {
 	Proposal *pb.TxnRequest
 
 	succeeds    bool                   // whether the expected branch is the success branch
-	past        map[int]*RangeResponse // results of the reads, by their position in the expected branch
+	past        map[int]*pb.ResponseOp // results of the reads, by their position in the expected branch
 	length      int                    // original number of operations in the expected branch
 	otherBranch bool                   // whether the proposal includes the other branch
 	unchanged   bool                   // whether the proposal is the original transaction
@@ -45,7 +47,7 @@ func PrepareTxn(kv mvcc.KV, le lease.Lessor, r *pb.TxnRequest) (*PreparedTxn, er
 	}
 	s := &PreparedTxn{
 		succeeds:    chosen.succeeded,
-		past:        map[int]*RangeResponse{},
+		past:        map[int]*pb.ResponseOp{},
 		length:      len(chosen.ops),
 		otherBranch: !readsAtRevision(other),
 	}
@@ -57,7 +59,7 @@ func PrepareTxn(kv mvcc.KV, le lease.Lessor, r *pb.TxnRequest) (*PreparedTxn, er
 			now = append(now, atCurrentRevision(op))
 			continue
 		}
-		resp, err := Range(reads, op.GetRequestRange())
+		resp, err := applyRange(reads, op.GetRequestRange())
 		if err != nil {
 			return nil, err
 		}
@@ -107,7 +109,7 @@ func readsAtRevision(ops []*pb.RequestOp) bool {
 // Complete turns resp, the response to the proposal, into the response to the original transaction by
 // inserting the results of the reads. It returns false if the transaction took the branch that was
 // left empty, in which case the transaction has to be prepared and proposed again.
-func (s *PreparedTxn) Complete(resp *TxnResponse) bool {
+func (s *PreparedTxn) Complete(resp *pb.TxnResponse) bool {
 	if resp.Succeeded != s.succeeds {
 		return s.otherBranch
 	}
@@ -118,20 +120,20 @@ func (s *PreparedTxn) Complete(resp *TxnResponse) bool {
 	// A read reports the old revision in its header if it comes before the transaction's first
 	// change, and the new revision if it comes after.
 	revision := resp.Header.Revision
-	if anyWrote(resp.Responses) {
+	if slices.ContainsFunc(resp.Responses, wrote) {
 		revision--
 	}
 
-	all := make([]ResponseOp, s.length)
+	all := make([]*pb.ResponseOp, s.length)
 	rest := resp.Responses
 	for i := range all {
 		if past := s.past[i]; past != nil {
-			past.Header.Revision = revision
-			all[i].Range = past
+			past.GetResponseRange().Header.Revision = revision
+			all[i] = past
 			continue
 		}
 		all[i], rest = rest[0], rest[1:]
-		if wrote(&all[i]) {
+		if wrote(all[i]) {
 			revision = resp.Header.Revision
 		}
 	}
@@ -139,23 +141,8 @@ func (s *PreparedTxn) Complete(resp *TxnResponse) bool {
 	return true
 }
 
-func wrote(op *ResponseOp) bool {
-	switch {
-	case op.Put != nil:
-		return true
-	case op.DeleteRange != nil:
-		return op.DeleteRange.Deleted > 0
-	case op.Txn != nil:
-		return anyWrote(op.Txn.Responses)
-	}
-	return false
-}
-
-func anyWrote(ops []ResponseOp) bool {
-	for i := range ops {
-		if wrote(&ops[i]) {
-			return true
-		}
-	}
-	return false
+// wrote reports whether the operation that op responds to has changed anything.
+func wrote(op *pb.ResponseOp) bool {
+	return op.GetResponsePut() != nil || op.GetResponseDeleteRange().GetDeleted() > 0 ||
+		slices.ContainsFunc(op.GetResponseTxn().GetResponses(), wrote)
 }

@@ -34,10 +34,10 @@ func TestAPreparedTransactionHasTheSameResponse(t *testing.T) {
 		require.NoError(t, err)
 		got := prepared.txn(s.Proposal)
 		require.NoError(t, got.Err)
-		require.True(t, s.Complete(got.Resp.(*TxnResponse)))
+		require.True(t, s.Complete(got.Resp.(*pb.TxnResponse)))
 		want := plain.txn(r)
 		require.NoError(t, want.Err)
-		require.Equal(t, want.Resp.(*TxnResponse).AppendTo(nil), got.Resp.(*TxnResponse).AppendTo(nil),
-			"preparing a transaction must not change its response")
+		require.True(t, want.Resp.(*pb.TxnResponse).EqualVT(got.Resp.(*pb.TxnResponse)),
+			"preparing a transaction changed its response from %v to %v", want.Resp, got.Resp)
 	}
 }

@@ -18,7 +18,7 @@ func (m *member) storeWithLease(key, value string, lease int64) {
 	txn.End()
 }
 
-func (m *member) stored(key string) mvccpb.RawKeyValue {
+func (m *member) stored(key string) *mvccpb.KeyValue {
 	m.t.Helper()
 	resp := m.get(&pb.RangeRequest{Key: []byte(key)})
 	require.Len(m.t, resp.Kvs, 1, "key %s", key)
@@ -50,9 +50,9 @@ func TestAPutCanKeepTheValueOrTheLease(t *testing.T) {
 				}
 				require.NoError(t, m.apply(r).Err)
 				kv := m.stored("k")
-				require.Equal(t, tc.value, string(kv.Value()))
-				require.Equal(t, tc.lease, kv.Lease())
-				require.EqualValues(t, 2, kv.Version(), "a put creates a new version, whatever it keeps")
+				require.Equal(t, tc.value, string(kv.Value))
+				require.Equal(t, tc.lease, kv.Lease)
+				require.EqualValues(t, 2, kv.Version, "a put creates a new version, whatever it keeps")
 			})
 		}
 	}
@@ -60,18 +60,18 @@ func TestAPutCanKeepTheValueOrTheLease(t *testing.T) {
 
 func TestAPutReturnsThePreviousKeyValueOnlyWhenAsked(t *testing.T) {
 	m := newMember(t)
-	put := func(r *pb.PutRequest) *PutResponse {
+	put := func(r *pb.PutRequest) *pb.PutResponse {
 		r.Key = []byte("k")
 		res := m.apply(&pb.InternalRaftRequest{Put: r})
 		require.NoError(t, res.Err)
-		return res.Resp.(*PutResponse)
+		return res.Resp.(*pb.PutResponse)
 	}
 	require.Nil(t, put(&pb.PutRequest{Value: []byte("1"), PrevKv: true}).PrevKv, "the key did not exist")
 	require.Nil(t, put(&pb.PutRequest{Value: []byte("2")}).PrevKv)
 	require.Nil(t, put(&pb.PutRequest{IgnoreValue: true}).PrevKv, "it was read, but not asked for")
 	shown := put(&pb.PutRequest{Value: []byte("3"), PrevKv: true}).PrevKv
-	require.Equal(t, "2", string(shown.Value()))
-	require.EqualValues(t, 4, shown.ModRevision()) // The three earlier puts had the revisions 2, 3 and 4.
+	require.Equal(t, "2", string(shown.Value))
+	require.EqualValues(t, 4, shown.ModRevision) // The three earlier puts had the revisions 2, 3 and 4.
 }
 
 func TestADeleteReturnsTheDeletedKeys(t *testing.T) {
@@ -79,17 +79,17 @@ func TestADeleteReturnsTheDeletedKeys(t *testing.T) {
 	for _, key := range []string{"a", "b", "c"} { // revisions 2 to 4
 		m.put(key, "v"+key)
 	}
-	del := func(r *pb.DeleteRangeRequest) *DeleteRangeResponse {
+	del := func(r *pb.DeleteRangeRequest) *pb.DeleteRangeResponse {
 		res := m.apply(&pb.InternalRaftRequest{DeleteRange: r})
 		require.NoError(t, res.Err)
-		return res.Resp.(*DeleteRangeResponse)
+		return res.Resp.(*pb.DeleteRangeResponse)
 	}
 	two := del(&pb.DeleteRangeRequest{Key: []byte("a"), RangeEnd: []byte("c"), PrevKv: true})
 	require.EqualValues(t, 2, two.Deleted)
 	require.EqualValues(t, 5, two.Header.Revision, "a delete creates a revision")
 	require.Len(t, two.PrevKvs, 2)
-	require.Equal(t, "va", string(two.PrevKvs[0].Value()))
-	require.Equal(t, "vb", string(two.PrevKvs[1].Value()))
+	require.Equal(t, "va", string(two.PrevKvs[0].Value))
+	require.Equal(t, "vb", string(two.PrevKvs[1].Value))
 
 	none := del(&pb.DeleteRangeRequest{Key: []byte("a"), PrevKv: true})
 	require.Zero(t, none.Deleted)

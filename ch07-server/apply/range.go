@@ -15,33 +15,47 @@ import (
 // limit, decoding the stored bytes only as far as those steps require. The Count in the response
 // includes the keys that the filters or the limit left out.
 func Range(view mvcc.ReadView, r *pb.RangeRequest) (*RangeResponse, error) {
+	resp := new(RangeResponse)
+	sortsByValue := r.SortTarget == pb.RangeRequest_VALUE
+
+	// The store only lends its records, so the chosen ones are copied into the response.
+	choose := func(kvs []mvccpb.RawKeyValue) {
+		kvs = filter(kvs, r)
+		sortKvs(kvs, r)
+		kvs, resp.More = cut(kvs, r.Limit)
+		if r.KeysOnly && sortsByValue {
+			for i := range kvs {
+				kvs[i] = kvs[i].WithoutValue()
+			}
+		}
+		resp.kvs = encodeKvs(kvs)
+	}
+
 	rr, err := view.Range(interval.New(r.Key, r.RangeEnd), mvcc.RangeOptions{
 		Limit:    readLimit(r),
 		Rev:      r.Revision,
 		Count:    r.CountOnly,
-		KeysOnly: r.KeysOnly && r.SortTarget != pb.RangeRequest_VALUE,
-		FrameTag: tagRangeKvs,
+		KeysOnly: r.KeysOnly && !sortsByValue,
+		Borrow:   choose,
 	})
 	if err != nil {
 		return nil, err
 	}
+	resp.Header, resp.Count = &pb.ResponseHeader{Revision: rr.Rev}, rr.Count
+	return resp, nil
+}
 
-	kvs := filter(rr.KVs, r)
-	sortKvs(kvs, r)
-	kvs, more := cut(kvs, r.Limit)
-	if r.KeysOnly && r.SortTarget == pb.RangeRequest_VALUE {
-		for i := range kvs {
-			kvs[i] = kvs[i].WithoutValue()
-		}
+// applyRange executes a range request that is part of a transaction. The transaction's response is a
+// generated message, so the key-value pairs have to be decoded.
+func applyRange(view mvcc.ReadView, r *pb.RangeRequest) (*pb.ResponseOp, error) {
+	encoded, err := Range(view, r)
+	if err != nil {
+		return nil, err
 	}
+	defer encoded.Recycle()
 
-	return &RangeResponse{
-		Header: &pb.ResponseHeader{Revision: rr.Rev},
-		Kvs:    kvs,
-		More:   more,
-		Count:  rr.Count,
-		framed: rr.Framed,
-	}, nil
+	resp, err := encoded.Proto()
+	return &pb.ResponseOp{Response: &pb.ResponseOp_ResponseRange{ResponseRange: resp}}, err
 }
 
 // readLimit returns how many key-value pairs to read from the store, where 0 means all of them.

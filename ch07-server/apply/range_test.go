@@ -6,14 +6,15 @@ import (
 	"github.com/stretchr/testify/require"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
+	"insideetcd/ch01-intro/api/mvccpb"
 	"insideetcd/ch06-storage/interval"
 	"insideetcd/ch06-storage/mvcc"
 )
 
 // keysOf concatenates the keys in a response, and adds a plus sign if More is set.
-func keysOf(resp *RangeResponse) (out string) {
+func keysOf(resp *pb.RangeResponse) (out string) {
 	for _, kv := range resp.Kvs {
-		out += string(kv.Key())
+		out += string(kv.Key)
 	}
 	if resp.More {
 		out += "+"
@@ -63,9 +64,12 @@ type countingView struct {
 }
 
 func (v *countingView) Range(keys interval.Interval, o mvcc.RangeOptions) (mvcc.RangeResult, error) {
-	result, err := v.ReadView.Range(keys, o)
-	v.read += len(result.KVs)
-	return result, err
+	borrow := o.Borrow
+	o.Borrow = func(records []mvccpb.RawKeyValue) {
+		v.read += len(records)
+		borrow(records)
+	}
+	return v.ReadView.Range(keys, o)
 }
 
 // With a limit of 2, the store must read only three of the five keys. The third shows whether there are more.
@@ -76,7 +80,9 @@ func TestAPageOfAscendingKeysReadsOnlyOneKeyMore(t *testing.T) {
 	}
 	for _, order := range []pb.RangeRequest_SortOrder{pb.RangeRequest_NONE, pb.RangeRequest_ASCEND} {
 		view := &countingView{ReadView: m.kv}
-		resp, err := Range(view, &pb.RangeRequest{Key: []byte("a"), RangeEnd: []byte{0}, Limit: 2, SortOrder: order})
+		encoded, err := Range(view, &pb.RangeRequest{Key: []byte("a"), RangeEnd: []byte{0}, Limit: 2, SortOrder: order})
+		require.NoError(t, err)
+		resp, err := encoded.Proto()
 		require.NoError(t, err)
 		require.Equal(t, "ab+", keysOf(resp)) // The plus sign means that More is set.
 		require.Equal(t, 3, view.read, "order %v", order)
@@ -94,15 +100,15 @@ func TestARangeReadsTheRequestedRevision(t *testing.T) {
 	}
 	past := m.get(all(2))
 	require.Equal(t, "a", keysOf(past))
-	require.Equal(t, "2", string(past.Kvs[0].Value()))
+	require.Equal(t, "2", string(past.Kvs[0].Value))
 	require.EqualValues(t, 1, past.Count)
 	require.EqualValues(t, 4, past.Header.Revision, "the header must have the current revision")
 	require.Equal(t, "ab", keysOf(m.get(all(3))))
-	require.Equal(t, "4", string(m.get(all(0)).Kvs[0].Value()))
+	require.Equal(t, "4", string(m.get(all(0)).Kvs[0].Value))
 
 	resp, err := ReadTxn(m.kv, &pb.TxnRequest{Success: []*pb.RequestOp{opRev("a", 3)}})
 	require.NoError(t, err)
-	require.Equal(t, "2", string(resp.Responses[0].Range.Kvs[0].Value()))
+	require.Equal(t, "2", string(resp.Responses[0].GetResponseRange().Kvs[0].Value))
 
 	_, err = Range(m.kv, all(5))
 	require.ErrorIs(t, err, mvcc.ErrFutureRev)

@@ -1,132 +1,95 @@
 package apply
 
 import (
+	"sync"
+
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch01-intro/api/mvccpb"
+	"insideetcd/ch01-intro/api/wire"
 )
 
-// The types in this file correspond to the messages of the same names in etcdserverpb, except that
-// they hold key-value pairs in their stored encoding. The gRPC codec calls Size and AppendTo (see
-// fast_encode.go), so a pair is encoded once, when it is put, and is then sent as it is. Callers in
-// the same process can use Proto to decode a response.
-
-// A RangeResponse is the result of a RangeRequest.
+// A RangeResponse is an etcdserverpb.RangeResponse whose key-value pairs are already encoded.
+//
+// A range can have many thousands of pairs, and decoding them only to encode them again would be most
+// of its cost. There is no need to, because protobuf encodes a nested message as a tag and a length
+// followed by the message's own encoding, and that encoding is what the store holds:
+//
+//	0a 1a ‹header›   12 0c ‹record›  12 0d ‹record›   18 01  20 07
+//	                 └ kvs                            └ more, count
+//
+// The gRPC codec sends the response as [RangeResponse.Pieces]. All other callers use
+// [RangeResponse.Proto]. The responses to other requests are the generated messages.
 type RangeResponse struct {
 	Header *pb.ResponseHeader
-	Kvs    []mvccpb.RawKeyValue // encoded KeyValues, in the requested order
-	More   bool                 // whether the limit left out some keys
-	Count  int64                // number of keys in the interval, including those left out
+	More   bool  // whether the limit left out some keys
+	Count  int64 // number of keys in the interval, including those left out
 
-	// framed is the buffer that the store read Kvs into, complete with protobuf tags. See Pieces.
-	framed []byte
+	kvs []byte // the encoded field kvs
 }
 
-// A PutResponse is the result of a PutRequest.
-type PutResponse struct {
-	Header *pb.ResponseHeader
-	PrevKv mvccpb.RawKeyValue // nil unless it was requested and the key existed
+// fieldKvs is the number of the field kvs in etcdserverpb.RangeResponse.
+const fieldKvs = 2
+
+// encodeKvs copies records into a new buffer, as the field kvs of a response.
+func encodeKvs(records []mvccpb.RawKeyValue) []byte {
+	b := newBuffer(sizeKvs(records))
+	for _, record := range records {
+		b = wire.AppendBytes(b, fieldKvs, record)
+	}
+	return b
 }
 
-// A DeleteRangeResponse is the result of a DeleteRangeRequest.
-type DeleteRangeResponse struct {
-	Header  *pb.ResponseHeader
-	Deleted int64
-	PrevKvs []mvccpb.RawKeyValue
+// sizeKvs returns the number of bytes that encodeKvs returns.
+func sizeKvs(records []mvccpb.RawKeyValue) (n int) {
+	for _, record := range records {
+		n += wire.SizeBytes(fieldKvs, record)
+	}
+	return n
 }
 
-// GetHeader returns r.Header, like the method of the generated type.
-func (r *DeleteRangeResponse) GetHeader() *pb.ResponseHeader { return r.Header }
-
-// A TxnResponse is the result of a TxnRequest. It has one ResponseOp for each operation in the branch
-// that was taken.
-type TxnResponse struct {
-	Header    *pb.ResponseHeader
-	Succeeded bool
-	Responses []ResponseOp
-}
-
-// GetHeader returns r.Header, like the method of the generated type.
-func (r *TxnResponse) GetHeader() *pb.ResponseHeader { return r.Header }
-
-// A ResponseOp is the result of one operation in a transaction. At most one field is set.
-type ResponseOp struct {
-	Range       *RangeResponse
-	Put         *PutResponse
-	DeleteRange *DeleteRangeResponse
-	Txn         *TxnResponse
-}
-
-// Proto decodes the response. It fails only if a stored value is damaged.
+// Proto returns the response as the generated message, with copies of the key-value pairs. It fails only
+// if a stored record is damaged.
 func (r *RangeResponse) Proto() (*pb.RangeResponse, error) {
-	kvs, err := decodeKvs(r.Kvs)
-	if err != nil {
+	resp := &pb.RangeResponse{Header: r.Header, More: r.More, Count: r.Count}
+	if err := resp.UnmarshalVT(r.kvs); err != nil {
 		return nil, err
-	}
-	return &pb.RangeResponse{Header: r.Header, Kvs: kvs, More: r.More, Count: r.Count}, nil
-}
-
-// Proto decodes the response.
-func (r *PutResponse) Proto() (*pb.PutResponse, error) {
-	resp := &pb.PutResponse{Header: r.Header}
-	if r.PrevKv == nil {
-		return resp, nil
-	}
-	kv, err := r.PrevKv.Decode()
-	resp.PrevKv = kv
-	return resp, err
-}
-
-// Proto decodes the response.
-func (r *DeleteRangeResponse) Proto() (*pb.DeleteRangeResponse, error) {
-	kvs, err := decodeKvs(r.PrevKvs)
-	if err != nil {
-		return nil, err
-	}
-	return &pb.DeleteRangeResponse{Header: r.Header, Deleted: r.Deleted, PrevKvs: kvs}, nil
-}
-
-// Proto decodes the response, including the responses of nested transactions.
-func (r *TxnResponse) Proto() (*pb.TxnResponse, error) {
-	resp := &pb.TxnResponse{Header: r.Header, Succeeded: r.Succeeded}
-	for i := range r.Responses {
-		op, err := r.Responses[i].proto()
-		if err != nil {
-			return nil, err
-		}
-		resp.Responses = append(resp.Responses, op)
 	}
 	return resp, nil
 }
 
-func (o *ResponseOp) proto() (*pb.ResponseOp, error) {
-	switch {
-	case o.Range != nil:
-		r, err := o.Range.Proto()
-		return &pb.ResponseOp{Response: &pb.ResponseOp_ResponseRange{ResponseRange: r}}, err
-	case o.Put != nil:
-		r, err := o.Put.Proto()
-		return &pb.ResponseOp{Response: &pb.ResponseOp_ResponsePut{ResponsePut: r}}, err
-	case o.DeleteRange != nil:
-		r, err := o.DeleteRange.Proto()
-		return &pb.ResponseOp{Response: &pb.ResponseOp_ResponseDeleteRange{ResponseDeleteRange: r}}, err
-	case o.Txn != nil:
-		r, err := o.Txn.Proto()
-		return &pb.ResponseOp{Response: &pb.ResponseOp_ResponseTxn{ResponseTxn: r}}, err
-	}
-	return &pb.ResponseOp{}, nil
+// Pieces returns the encoding of the response in three consecutive pieces, so that the key-value pairs
+// need not be copied again. The caller must not modify the pieces.
+func (r *RangeResponse) Pieces() (before, kvs, after []byte) {
+	// Encoding these messages cannot fail.
+	before, _ = (&pb.RangeResponse{Header: r.Header}).MarshalVTStrict()
+	after, _ = (&pb.RangeResponse{More: r.More, Count: r.Count}).MarshalVTStrict()
+	return before, r.kvs, after
 }
 
-func decodeKvs(raw []mvccpb.RawKeyValue) ([]*mvccpb.KeyValue, error) {
-	if len(raw) == 0 {
-		return nil, nil
+// Recycle lets a later response reuse the memory of r's key-value pairs. Calling it is optional. Neither
+// r nor its pieces may be used afterward.
+func (r *RangeResponse) Recycle() {
+	if b := r.kvs; cap(b) >= minPooledBytes {
+		buffers.Put(&b)
 	}
-	kvs := make([]*mvccpb.KeyValue, len(raw))
-	for i := range raw {
-		kv, err := raw[i].Decode()
-		if err != nil {
-			return nil, err
+	r.kvs = nil
+}
+
+// buffers holds a *[]byte for each large response that has been recycled. Allocating a new buffer for
+// every response would cost about as much as filling it, because the memory has to be cleared and the
+// garbage collector would run after every few responses.
+var buffers sync.Pool
+
+// minPooledBytes is the size of the smallest buffer that is worth reusing.
+const minPooledBytes = 16 << 10
+
+// newBuffer returns an empty slice with room for size bytes.
+func newBuffer(size int) []byte {
+	if size >= minPooledBytes {
+		b, ok := buffers.Get().(*[]byte)
+		if ok && size <= cap(*b) && cap(*b) <= 2*size {
+			return (*b)[:0]
 		}
-		kvs[i] = kv
 	}
-	return kvs, nil
+	return make([]byte, 0, size)
 }

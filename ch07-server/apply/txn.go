@@ -31,7 +31,7 @@ type branch struct {
 // checks, because a member that continued would have different data from the others. Such a failure
 // happens only if the store is damaged, or for an entry that crashes etcd 3.4 too (one that deletes
 // a key and then puts it with ignore_value).
-func (a *applierV3backend) txn(index uint64, r *pb.TxnRequest) (*TxnResponse, error) {
+func (a *applierV3backend) txn(index uint64, r *pb.TxnRequest) (*pb.TxnResponse, error) {
 	if IsTxnReadonly(r) {
 		return ReadTxn(a.kv, r)
 	}
@@ -44,21 +44,21 @@ func (a *applierV3backend) txn(index uint64, r *pb.TxnRequest) (*TxnResponse, er
 	}
 
 	txn.SetConsistentIndex(index)
-	a.reads = boundedReads{TxnWrite: txn}
-	resp, err := execute(&a.reads, chosen)
+	reads := &boundedReads{TxnWrite: txn}
+	resp, err := execute(reads, chosen)
 	if err != nil {
 		panic(fmt.Sprintf("apply: a checked transaction failed half way at raft index %d: %v", index, err))
 	}
 	txn.End()
 
-	if a.reads.isExceeded {
+	if reads.isExceeded {
 		return nil, ErrResponseLost
 	}
 	return resp, nil
 }
 
 // ReadTxn executes a read-only transaction. All of its reads see the same revision of the store.
-func ReadTxn(kv mvcc.KV, r *pb.TxnRequest) (*TxnResponse, error) {
+func ReadTxn(kv mvcc.KV, r *pb.TxnRequest) (*pb.TxnResponse, error) {
 	txn := kv.Read()
 	defer txn.End()
 	chosen := compareToPath(txn, r)
@@ -245,7 +245,7 @@ func checkRange(view mvcc.ReadView, r *pb.RangeRequest) error {
 
 // execute runs the operations in b, which must already have been checked. This is the third and last
 // step in executing a transaction.
-func execute(txn mvcc.TxnWrite, b *branch) (*TxnResponse, error) {
+func execute(txn mvcc.TxnWrite, b *branch) (*pb.TxnResponse, error) {
 	resp, err := applyTxn(txn, b)
 	if err != nil {
 		return nil, err
@@ -254,30 +254,38 @@ func execute(txn mvcc.TxnWrite, b *branch) (*TxnResponse, error) {
 	return resp, nil
 }
 
-func applyTxn(txn mvcc.TxnWrite, b *branch) (*TxnResponse, error) {
-	resp := &TxnResponse{
+func applyTxn(txn mvcc.TxnWrite, b *branch) (*pb.TxnResponse, error) {
+	resp := &pb.TxnResponse{
 		Header:    &pb.ResponseHeader{},
 		Succeeded: b.succeeded,
-		Responses: make([]ResponseOp, len(b.ops)),
+		Responses: make([]*pb.ResponseOp, len(b.ops)),
 	}
-	for i, op := range b.ops {
+	for i := range b.ops {
 		var err error
-		out := &resp.Responses[i]
-		switch {
-		case op.GetRequestRange() != nil:
-			out.Range, err = Range(txn, op.GetRequestRange())
-		case op.GetRequestPut() != nil:
-			out.Put, err = put(txn, op.GetRequestPut())
-		case op.GetRequestDeleteRange() != nil:
-			out.DeleteRange, err = deleteRange(txn, op.GetRequestDeleteRange())
-		case op.GetRequestTxn() != nil:
-			out.Txn, err = applyTxn(txn, b.nested[i])
-		}
+		resp.Responses[i], err = applyOp(txn, b, i)
 		if err != nil {
 			return nil, err
 		}
 	}
 	return resp, nil
+}
+
+// applyOp executes the i'th operation of b. An empty operation gets an empty response.
+func applyOp(txn mvcc.TxnWrite, b *branch, i int) (*pb.ResponseOp, error) {
+	switch op := b.ops[i]; {
+	case op.GetRequestRange() != nil:
+		return applyRange(txn, op.GetRequestRange())
+	case op.GetRequestPut() != nil:
+		resp, err := put(txn, op.GetRequestPut())
+		return &pb.ResponseOp{Response: &pb.ResponseOp_ResponsePut{ResponsePut: resp}}, err
+	case op.GetRequestDeleteRange() != nil:
+		resp, err := deleteRange(txn, op.GetRequestDeleteRange())
+		return &pb.ResponseOp{Response: &pb.ResponseOp_ResponseDeleteRange{ResponseDeleteRange: resp}}, err
+	case op.GetRequestTxn() != nil:
+		resp, err := applyTxn(txn, b.nested[i])
+		return &pb.ResponseOp{Response: &pb.ResponseOp_ResponseTxn{ResponseTxn: resp}}, err
+	}
+	return &pb.ResponseOp{}, nil
 }
 
 // readOnlyTxn adapts a read transaction to the interface of a write transaction, so that the same

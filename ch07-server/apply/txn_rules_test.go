@@ -37,9 +37,9 @@ func TestTheComparesChooseTheBranch(t *testing.T) {
 				}
 				res := m.txn(&pb.TxnRequest{Compare: when(outer), Success: mark("true"), Failure: mark("false")})
 				require.NoError(t, res.Err)
-				resp := res.Resp.(*TxnResponse)
+				resp := res.Resp.(*pb.TxnResponse)
 				require.Equal(t, outer, resp.Succeeded)
-				require.Equal(t, inner, resp.Responses[1].Txn.Succeeded)
+				require.Equal(t, inner, resp.Responses[1].GetResponseTxn().Succeeded)
 				require.Equal(t, fmt.Sprint(outer), m.value("outer"))
 				require.Equal(t, fmt.Sprintf("%v/%v", outer, inner), m.value("inner"))
 			})
@@ -59,7 +59,7 @@ func TestEveryTargetAndResultOfACompare(t *testing.T) {
 	m.storeWithLease("k", "m", 8)
 	kv := m.stored("k")
 	require.EqualValues(t, [4]int64{4, 6, 2, 8},
-		[4]int64{kv.CreateRevision(), kv.ModRevision(), kv.Version(), kv.Lease()}, "created, modified, version, lease")
+		[4]int64{kv.CreateRevision, kv.ModRevision, kv.Version, kv.Lease}, "created, modified, version, lease")
 
 	type operand func(delta int64) *pb.Compare
 	number := func(target pb.Compare_CompareTarget, now int64, set func(*pb.Compare, int64)) operand {
@@ -169,8 +169,8 @@ func TestTheRevisionsThatATransactionCanRead(t *testing.T) {
 				continue
 			}
 			require.NoError(t, res.Err, "revision %d, writes %v", rev, writes)
-			responses := res.Resp.(*TxnResponse).Responses
-			require.Equal(t, fmt.Sprint(rev), string(responses[len(responses)-1].Range.Kvs[0].Value()))
+			responses := res.Resp.(*pb.TxnResponse).Responses
+			require.Equal(t, fmt.Sprint(rev), string(responses[len(responses)-1].GetResponseRange().Kvs[0].Value))
 		}
 	}
 }

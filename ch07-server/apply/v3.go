@@ -15,7 +15,7 @@ import (
 
 // A Result is the result of applying one entry.
 type Result struct {
-	// Resp is one of this package's response types or, for other requests, an etcdserverpb message.
+	// Resp is a *RangeResponse for a range request, and otherwise an etcdserverpb message.
 	Resp any
 	Err  error
 
@@ -44,7 +44,6 @@ type applierV3backend struct {
 	lessor    lease.Lessor
 	alarms    *alarm.AlarmStore
 	authStore *auth.Store
-	reads     boundedReads // wraps the transaction being applied; kept here to avoid an allocation
 }
 
 // NewApplierV3 returns an applier that executes requests on the given stores. Whenever the applier
@@ -104,7 +103,7 @@ func result[T any](resp *T, err error) Result {
 	return Result{Resp: resp}
 }
 
-func (a *applierV3backend) put(index uint64, r *pb.PutRequest) (*PutResponse, error) {
+func (a *applierV3backend) put(index uint64, r *pb.PutRequest) (*pb.PutResponse, error) {
 	if err := a.checkLease(r); err != nil {
 		return nil, err
 	}
@@ -120,7 +119,7 @@ func (a *applierV3backend) put(index uint64, r *pb.PutRequest) (*PutResponse, er
 	return resp, nil
 }
 
-func (a *applierV3backend) deleteRange(index uint64, r *pb.DeleteRangeRequest) (*DeleteRangeResponse, error) {
+func (a *applierV3backend) deleteRange(index uint64, r *pb.DeleteRangeRequest) (*pb.DeleteRangeResponse, error) {
 	txn := a.kv.Write()
 	defer txn.Abort()
 	txn.SetConsistentIndex(index)
@@ -172,9 +171,9 @@ func current(view mvcc.ReadView, key []byte) (mvccpb.RawKeyValue, error) {
 }
 
 // put executes a put within a write transaction. If it fails, it has changed nothing.
-func put(txn mvcc.TxnWrite, r *pb.PutRequest) (*PutResponse, error) {
+func put(txn mvcc.TxnWrite, r *pb.PutRequest) (*pb.PutResponse, error) {
 	value, lease := r.Value, r.Lease
-	resp := &PutResponse{Header: &pb.ResponseHeader{}}
+	resp := &pb.PutResponse{Header: &pb.ResponseHeader{}}
 	if r.IgnoreValue || r.IgnoreLease || r.PrevKv {
 		prev, err := current(txn, r.Key)
 		if err != nil {
@@ -189,8 +188,8 @@ func put(txn mvcc.TxnWrite, r *pb.PutRequest) (*PutResponse, error) {
 		if r.IgnoreLease {
 			lease = prev.Lease()
 		}
-		if r.PrevKv {
-			resp.PrevKv = prev
+		if r.PrevKv && prev != nil {
+			resp.PrevKv = mustDecode(prev)
 		}
 	}
 
@@ -199,18 +198,30 @@ func put(txn mvcc.TxnWrite, r *pb.PutRequest) (*PutResponse, error) {
 }
 
 // deleteRange executes a delete inside a write transaction.
-func deleteRange(txn mvcc.TxnWrite, r *pb.DeleteRangeRequest) (*DeleteRangeResponse, error) {
-	resp := &DeleteRangeResponse{Header: &pb.ResponseHeader{}}
+func deleteRange(txn mvcc.TxnWrite, r *pb.DeleteRangeRequest) (*pb.DeleteRangeResponse, error) {
+	resp := &pb.DeleteRangeResponse{Header: &pb.ResponseHeader{}}
 	keys := interval.New(r.Key, r.RangeEnd)
 	if r.PrevKv {
 		rr, err := txn.Range(keys, mvcc.RangeOptions{})
 		if err != nil {
 			return nil, err
 		}
-		resp.PrevKvs = rr.KVs
+		for _, prev := range rr.KVs {
+			resp.PrevKvs = append(resp.PrevKvs, mustDecode(prev))
+		}
 	}
 	resp.Deleted, resp.Header.Revision = txn.DeleteRange(keys)
 	return resp, nil
+}
+
+// mustDecode decodes a record that a write is about to replace. It panics if the record is damaged,
+// because a member that rejected the write would have different data from the others.
+func mustDecode(record mvccpb.RawKeyValue) *mvccpb.KeyValue {
+	kv, err := record.Decode()
+	if err != nil {
+		panic(fmt.Sprintf("apply: the database is damaged: %v", err))
+	}
+	return kv
 }
 
 // The following methods execute the entries that concern leases. None of them decides when a lease

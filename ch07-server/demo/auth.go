@@ -80,9 +80,10 @@ func permissions(story lang.Story, m machine) error {
 		story.Show("txn: put a, prev_kv: %s", err)
 		m.film.next(outcome(err))
 	} else {
-		resp := m.commit(txn.MarshalVTStrict).Resp.(*apply.TxnResponse)
-		story.Show("txn: put a, prev_kv: OK, the value was %q", resp.Responses[0].Put.PrevKv.Value())
-		m.film.next("OK, prev_kv=" + string(resp.Responses[0].Put.PrevKv.Value()))
+		resp := m.commit(txn.MarshalVTStrict).Resp.(*pb.TxnResponse)
+		previous := resp.Responses[0].GetResponsePut().GetPrevKv().GetValue()
+		story.Show("txn: put a, prev_kv: OK, the value was %q", previous)
+		m.film.next("OK, prev_kv=" + string(previous))
 	}
 
 	story.Title(replaying)

@@ -72,12 +72,13 @@ func (f *film) next(result string) {
 func keysAt(store mvcc.KV, revision int64) []facts {
 	everything := &pb.RangeRequest{Key: []byte{0}, RangeEnd: []byte{0}, Revision: revision}
 	keys := []facts{}
-	for _, kv := range play.Get(apply.Range(store, everything)).Kvs {
+	found := play.Get(apply.Range(store, everything))
+	for _, kv := range play.Get(found.Proto()).Kvs {
 		keys = append(keys, facts{
-			"name":     string(kv.Key()),
-			"value":    string(kv.Value()),
-			"revision": kv.ModRevision(),
-			"lease":    kv.Lease(),
+			"name":     string(kv.Key),
+			"value":    string(kv.Value),
+			"revision": kv.ModRevision,
+			"lease":    kv.Lease,
 		})
 	}
 	return keys

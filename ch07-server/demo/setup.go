@@ -12,6 +12,7 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch01-intro/hop"
 	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/ch01-intro/support/play"
 	"insideetcd/ch03-etcdraft/raftpb"
 	"insideetcd/ch06-storage/backend"
 	"insideetcd/ch07-server/apply"
@@ -136,10 +137,13 @@ func (m *member) get(mayBeOld bool) string {
 		return m.get(mayBeOld)
 	case err != nil:
 		return err.Error()
-	case len(r.Kvs) == 0:
+	}
+
+	kvs := play.Get(r.Proto()).Kvs
+	if len(kvs) == 0 {
 		return "not found"
 	}
-	return fmt.Sprintf("%s (version %d)", r.Kvs[0].Value(), r.Kvs[0].Version())
+	return fmt.Sprintf("%s (version %d)", kvs[0].Value, kvs[0].Version)
 }
 
 // A machine is a state machine without Raft. The demo itself decides which entries are committed.

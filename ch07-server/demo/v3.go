@@ -49,7 +49,8 @@ func applyV3(story lang.Story, m machine) error {
 	story.Title(ranging)
 	found, err := apply.Range(m.KV(), &pb.RangeRequest{Key: a.Key, RangeEnd: []byte{0}, Limit: 1})
 	play.Must(err)
-	story.Show("range, limit 1: keys=%d  more=%t  count=%d", len(found.Kvs), found.More, found.Count)
+	kvs := play.Get(found.Proto()).Kvs
+	story.Show("range, limit 1: keys=%d  more=%t  count=%d", len(kvs), found.More, found.Count)
 	m.film.next(outcome(err))
 
 	story.Title(readingThePast)
@@ -67,7 +68,7 @@ func applyV3(story lang.Story, m machine) error {
 func (m machine) tell(story lang.Story, what string, r *pb.InternalRaftRequest) apply.Result {
 	res := m.commit(r.MarshalVTStrict)
 	result := outcome(res.Err)
-	if txn, ok := res.Resp.(*apply.TxnResponse); ok && !txn.Succeeded {
+	if txn, ok := res.Resp.(*pb.TxnResponse); ok && !txn.Succeeded {
 		result += ", succeeded=false"
 	}
 	story.Show("%2d  %-32s revision=%d  %s", m.Applied().Index, what, m.KV().Rev(), result)

@@ -17,6 +17,7 @@ import (
 	"insideetcd/ch03-etcdraft/raft"
 	"insideetcd/ch03-etcdraft/raftpb"
 	"insideetcd/ch03-etcdraft/tracker"
+	"insideetcd/ch07-server/apply"
 	"insideetcd/ch07-server/membership"
 	"insideetcd/ch07-server/statemachine"
 )
@@ -177,12 +178,12 @@ func puts(t testing.TB, n int) (entries []raftpb.Entry) {
 // valueOf returns the value of key in the member's own store, using a serializable read.
 func valueOf(t testing.TB, s *EtcdServer, key string) string {
 	t.Helper()
-	resp, err := s.Range(t.Context(), &pb.RangeRequest{Key: []byte(key), Serializable: true})
+	resp, err := decoded(s.Range(t.Context(), &pb.RangeRequest{Key: []byte(key), Serializable: true}))
 	require.NoError(t, err)
 	if len(resp.Kvs) == 0 {
 		return "<none>"
 	}
-	return string(resp.Kvs[0].Value())
+	return string(resp.Kvs[0].Value)
 }
 
 // crashImage copies the files as a crash at this moment would leave them. The
@@ -222,4 +223,12 @@ func crashImage(t testing.TB, cfg ServerConfig) ServerConfig {
 // handleNow does the work of both the Raft loop and the save loop for one Ready, in the calling goroutine.
 func (r *raftNode) handleNow(rd raft.Ready, h raftReadyHandler) error {
 	return r.finish(rd, r.begin(rd, h), h)
+}
+
+// decoded converts the result of a range request to the generated message.
+func decoded(resp *apply.RangeResponse, err error) (*pb.RangeResponse, error) {
+	if err != nil {
+		return nil, err
+	}
+	return resp.Proto()
 }

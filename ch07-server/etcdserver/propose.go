@@ -30,9 +30,9 @@ import (
 // caller waiting for it.
 
 // Put writes one key.
-func (s *EtcdServer) Put(ctx context.Context, r *pb.PutRequest) (*apply.PutResponse, error) {
+func (s *EtcdServer) Put(ctx context.Context, r *pb.PutRequest) (*pb.PutResponse, error) {
 	s.Cfg.Hop.AtCall(ctx, hop.Accepted, 0)
-	return responseOf[*apply.PutResponse](s.raftRequest(ctx, &pb.InternalRaftRequest{Put: r}))
+	return responseOf[*pb.PutResponse](s.raftRequest(ctx, &pb.InternalRaftRequest{Put: r}))
 }
 
 // raftRequest sends r through the Raft log and returns the result of applying it.

@@ -68,12 +68,12 @@ func put(t testing.TB, s *EtcdServer, key, value string) int64 {
 
 func get(t testing.TB, s *EtcdServer, key string) string {
 	t.Helper()
-	resp, err := s.Range(t.Context(), &pb.RangeRequest{Key: []byte(key)})
+	resp, err := decoded(s.Range(t.Context(), &pb.RangeRequest{Key: []byte(key)}))
 	require.NoError(t, err)
 	if len(resp.Kvs) == 0 {
 		return "<none>"
 	}
-	return string(resp.Kvs[0].Value())
+	return string(resp.Kvs[0].Value)
 }
 
 // After a restart, a member has the same keys, IDs, name and client URL, and its revisions continue where they left
@@ -173,9 +173,9 @@ func TestConcurrentWritersEachGetTheirOwnResponse(t *testing.T) {
 	wg.Wait()
 	require.Len(t, seen, 400)
 	for rev, key := range seen {
-		resp, err := s.Range(t.Context(), &pb.RangeRequest{Key: []byte(key), Serializable: true})
+		resp, err := decoded(s.Range(t.Context(), &pb.RangeRequest{Key: []byte(key), Serializable: true}))
 		require.NoError(t, err)
-		require.Equal(t, rev, resp.Kvs[0].ModRevision(), "key %s", key)
+		require.Equal(t, rev, resp.Kvs[0].ModRevision, "key %s", key)
 	}
 }
 
@@ -448,9 +448,9 @@ func TestAFailedLogWriteStopsTheServer(t *testing.T) {
 	require.Error(t, err)
 	<-s.StoppingNotify()
 	require.ErrorIs(t, s.Err(), wal.ErrClosed)
-	resp, err := s.Range(t.Context(), &pb.RangeRequest{Key: []byte("k"), Serializable: true})
+	resp, err := decoded(s.Range(t.Context(), &pb.RangeRequest{Key: []byte("k"), Serializable: true}))
 	require.NoError(t, err, "reads succeed until Stop")
-	require.Equal(t, "acknowledged", string(resp.Kvs[0].Value()))
+	require.Equal(t, "acknowledged", string(resp.Kvs[0].Value))
 	s.Stop()
 
 	s = started(t, cfg)

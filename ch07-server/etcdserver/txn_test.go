@@ -9,7 +9,6 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch03-etcdraft/raftpb"
 	"insideetcd/ch06-storage/mvcc"
-	"insideetcd/ch07-server/apply"
 )
 
 // Regression S10: a compaction between the proposal of a transaction and its application must not leave the
@@ -43,7 +42,7 @@ func TestRegression_S10_ChangesBeforeApplyDoNoHarm(t *testing.T) {
 			Success: []*pb.RequestOp{past, write("one"), past},
 			Failure: []*pb.RequestOp{write("other"), past},
 		}
-		var resp *apply.TxnResponse
+		var resp *pb.TxnResponse
 		call := func() runningCall {
 			done := startCall(func() (err error) { resp, err = m.Txn(t.Context(), txn); return err })
 			confirm(m.EtcdServer, <-node.asked, m.AppliedIndex())
@@ -64,14 +63,16 @@ func TestRegression_S10_ChangesBeforeApplyDoNoHarm(t *testing.T) {
 		compact()
 		commit(entry)
 		require.NoError(t, done.returned(t, "its entry is applied"), "S10: the revision was read before the proposal")
-		require.Equal(t, "old", string(resp.Responses[0].Range.Kvs[0].Value()))
+		require.Equal(t, "old", string(resp.Responses[0].GetResponseRange().Kvs[0].Value))
 
 		// The read before the put reports revision 5. The transaction and the read after the put report 6.
 		revisions := []int64{
-			resp.Responses[0].Range.Header.Revision, resp.Header.Revision, resp.Responses[2].Range.Header.Revision,
+			resp.Responses[0].GetResponseRange().Header.Revision,
+			resp.Header.Revision,
+			resp.Responses[2].GetResponseRange().Header.Revision,
 		}
 		require.EqualValues(t, []int64{5, 6, 6}, revisions)
-		require.NotNil(t, resp.Responses[1].Put)
+		require.NotNil(t, resp.Responses[1].GetResponsePut())
 
 		// Second, k also changes, so the failure branch is selected. That branch was proposed empty, so the
 		// request starts over, and finds that the revision has been compacted.

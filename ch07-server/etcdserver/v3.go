@@ -29,20 +29,20 @@ func (s *EtcdServer) Range(ctx context.Context, r *pb.RangeRequest) (*apply.Rang
 }
 
 // DeleteRange deletes the keys in a range.
-func (s *EtcdServer) DeleteRange(ctx context.Context, r *pb.DeleteRangeRequest) (*apply.DeleteRangeResponse, error) {
-	return responseOf[*apply.DeleteRangeResponse](s.raftRequest(ctx, &pb.InternalRaftRequest{DeleteRange: r}))
+func (s *EtcdServer) DeleteRange(ctx context.Context, r *pb.DeleteRangeRequest) (*pb.DeleteRangeResponse, error) {
+	return responseOf[*pb.DeleteRangeResponse](s.raftRequest(ctx, &pb.InternalRaftRequest{DeleteRange: r}))
 }
 
 // Txn executes a transaction. If it contains no writes, it is served as a read and bypasses the log.
-func (s *EtcdServer) Txn(ctx context.Context, r *pb.TxnRequest) (*apply.TxnResponse, error) {
+func (s *EtcdServer) Txn(ctx context.Context, r *pb.TxnRequest) (*pb.TxnResponse, error) {
 	if !apply.IsTxnReadonly(r) {
-		return responseOf[*apply.TxnResponse](s.raftRequest(ctx, &pb.InternalRaftRequest{Txn: r}))
+		return responseOf[*pb.TxnResponse](s.raftRequest(ctx, &pb.InternalRaftRequest{Txn: r}))
 	}
 
 	permitted := func(who *auth.Info) error {
 		return s.admission.Permitted(who, &pb.InternalRaftRequest{Txn: r})
 	}
-	return readPermitted(ctx, s, apply.IsTxnSerializable(r), permitted, func() (*apply.TxnResponse, error) {
+	return readPermitted(ctx, s, apply.IsTxnSerializable(r), permitted, func() (*pb.TxnResponse, error) {
 		return apply.ReadTxn(s.machine.KV(), r)
 	})
 }

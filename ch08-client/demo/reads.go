@@ -7,7 +7,6 @@ import (
 	"sync/atomic"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
-	"insideetcd/ch01-intro/api/mvccpb"
 	"insideetcd/ch01-intro/hop"
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch07-server/etcdserver"
@@ -55,15 +54,15 @@ func playReads(story lang.Story) error {
 }
 
 func showRead(ctx context.Context, story lang.Story, m *etcdserver.EtcdServer, serializable bool) error {
-	response, err := m.Range(ctx, &pb.RangeRequest{Key: []byte("k"), Serializable: serializable})
+	encoded, err := m.Range(ctx, &pb.RangeRequest{Key: []byte("k"), Serializable: serializable})
 	if err != nil {
 		return err
 	}
-	var kv mvccpb.KeyValue
-	if err := kv.UnmarshalVT(response.Kvs[0]); err != nil {
+	response, err := encoded.Proto()
+	if err != nil {
 		return err
 	}
 	story.Show("%s  Range, Serializable=%t: k=%s, revision %d",
-		m.Cfg.Name, serializable, kv.Value, response.Header.Revision)
+		m.Cfg.Name, serializable, response.Kvs[0].Value, response.Header.Revision)
 	return nil
 }

@@ -21,18 +21,18 @@
 //	check.go, overlap.go           validation of requests before they are proposed
 //	interceptor.go, permission.go  the rules for every call, and who may call which method
 //	watch.go, lease.go, stream.go  the streaming services, and how streams are shut down
+//	watch_response.go              sending events that were encoded once for all watchers
 //	member.go, maintenance.go      the services for operators
 //	auth.go                        the service for users and roles
 //	lock.go, election.go           locks and elections, which use the client in inprocess.go
 //	metrics.go                     counting calls and logging slow ones
-//	fast_watch.go                  encoding an event once for all of its watchers
 //	limit_txn.go                   rejecting a huge transaction before it is decoded
 //	limit_streams.go               logging that a client has reached the limit on concurrent calls
 //
-// For speed, the package departs from the generated code in two ways. First, KV responses carry
-// key-value pairs exactly as they are stored, already encoded. The KV service therefore has its own
-// ServiceDesc, whose handlers return the response types of chapter 7's package apply, and package codec
-// lets those types encode themselves. Second, each method is wrapped in the interceptor when its
+// For speed, the package departs from the generated code in two ways. First, range responses and watch
+// events carry key-value pairs exactly as they are stored, already encoded, and package codec lets those
+// responses encode themselves. The KV service therefore has its own ServiceDesc, whose Range returns the
+// response type of chapter 7's package apply. Second, each method is wrapped in the interceptor when its
 // service is registered, so that a call does not have to look up its rules and counters.
 //
 // A panic in a handler is not recovered, because a member with a broken invariant must stop serving.

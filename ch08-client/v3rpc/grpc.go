@@ -109,7 +109,7 @@ func NewServer(s EtcdServer, o Options) *grpc.Server {
 	if store, isWatchable := s.KV().(mvcc.WatchableKV); isWatchable {
 		watches := newWatchServer(newHeader(s), store, s, s.MaxRequestBytes(), o.WatchProgressInterval)
 		watches.hop = o.Hop
-		server.RegisterService(g.guard(watchDesc), watches)
+		server.RegisterService(g.guard(stub.Watch_ServiceDesc), watches)
 
 		r := recipes{
 			client:     newInProcessClient(kv, s, store, s, s.StoppingNotify()),

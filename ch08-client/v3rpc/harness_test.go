@@ -100,7 +100,7 @@ func (b *testServer) serve(tune func(*testServer, *watchServer)) {
 	}
 	g := newInterceptor(b, b, newStreamEnds(b, b.stopping, b.draining, b.options.ElectionTimeout))
 	b.grpc = grpc.NewServer(grpc.ForceServerCodecV2(codec.Codec{}), grpc.WaitForHandlers(true))
-	b.grpc.RegisterService(g.guard(watchDesc), ws)
+	b.grpc.RegisterService(g.guard(stub.Watch_ServiceDesc), ws)
 	b.grpc.RegisterService(g.guard(stub.Lease_ServiceDesc), newLeaseServer(hdr, b))
 	maintenance := &maintenanceServer{hdr: hdr, raft: b, stores: b, leader: b, auth: b}
 	b.grpc.RegisterService(g.guard(stub.Maintenance_ServiceDesc), maintenance)
@@ -148,9 +148,12 @@ func (b *testServer) record(_ int64, changes []mvcc.Change) {
 	defer b.mu.Unlock()
 	events := make([]*mvccpb.Event, len(changes))
 	for i, c := range changes {
-		var err error
-		events[i], err = c.Event.Decode()
+		kv, err := c.Record.Decode()
 		require.NoError(b.t, err)
+		events[i] = &mvccpb.Event{Kv: kv}
+		if c.Rev.Tombstone {
+			events[i].Type, kv.ModRevision = mvccpb.DELETE, c.Rev.Main
+		}
 	}
 	require.NoError(b.t, b.history.Add(events...))
 }

@@ -50,19 +50,11 @@ func (k inProcessKV) Range(ctx context.Context, r *pb.RangeRequest, _ ...grpc.Ca
 func (k inProcessKV) DeleteRange(
 	ctx context.Context, r *pb.DeleteRangeRequest, _ ...grpc.CallOption,
 ) (*pb.DeleteRangeResponse, error) {
-	resp, err := k.server.DeleteRange(ctx, r)
-	if err != nil {
-		return nil, err
-	}
-	return resp.Proto()
+	return k.server.DeleteRange(ctx, r)
 }
 
 func (k inProcessKV) Txn(ctx context.Context, r *pb.TxnRequest, _ ...grpc.CallOption) (*pb.TxnResponse, error) {
-	resp, err := k.server.Txn(ctx, r)
-	if err != nil {
-		return nil, err
-	}
-	return resp.Proto()
+	return k.server.Txn(ctx, r)
 }
 
 type inProcessLease struct {

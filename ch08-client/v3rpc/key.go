@@ -12,8 +12,8 @@ import (
 )
 
 // kvDesc describes the KV service to gRPC. It uses the names from the proto file, but its handlers
-// call the methods of RaftKV, which return the response types of package apply instead of the generated
-// ones. RangeStream, which etcd 3.7 added, is not listed, so gRPC returns Unimplemented for it.
+// call the methods of RaftKV, whose Range returns an [apply.RangeResponse] instead of the generated
+// message. RangeStream, which etcd 3.7 added, is not listed, so gRPC returns Unimplemented for it.
 var kvDesc = grpc.ServiceDesc{
 	ServiceName: stub.KV_ServiceDesc.ServiceName,
 	HandlerType: (*RaftKV)(nil),
@@ -73,7 +73,7 @@ func (s *kvServer) Range(ctx context.Context, r *pb.RangeRequest) (*apply.RangeR
 }
 
 // Put writes one key.
-func (s *kvServer) Put(ctx context.Context, r *pb.PutRequest) (*apply.PutResponse, error) {
+func (s *kvServer) Put(ctx context.Context, r *pb.PutRequest) (*pb.PutResponse, error) {
 	if err := checkPutRequest(r); err != nil {
 		return nil, err
 	}
@@ -90,7 +90,7 @@ func (s *kvServer) Put(ctx context.Context, r *pb.PutRequest) (*apply.PutRespons
 }
 
 // DeleteRange deletes a range of keys.
-func (s *kvServer) DeleteRange(ctx context.Context, r *pb.DeleteRangeRequest) (*apply.DeleteRangeResponse, error) {
+func (s *kvServer) DeleteRange(ctx context.Context, r *pb.DeleteRangeRequest) (*pb.DeleteRangeResponse, error) {
 	if err := checkDeleteRequest(r); err != nil {
 		return nil, err
 	}
@@ -100,7 +100,7 @@ func (s *kvServer) DeleteRange(ctx context.Context, r *pb.DeleteRangeRequest) (*
 
 // Txn executes a transaction atomically. Only the outermost header is filled in. The headers of the
 // nested responses contain just the revision.
-func (s *kvServer) Txn(ctx context.Context, r *pb.TxnRequest) (*apply.TxnResponse, error) {
+func (s *kvServer) Txn(ctx context.Context, r *pb.TxnRequest) (*pb.TxnResponse, error) {
 	if err := checkTxnRequest(r, s.maxTxnOps); err != nil {
 		return nil, err
 	}

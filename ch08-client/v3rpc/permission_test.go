@@ -189,7 +189,8 @@ func (a *alarmRecorder) Alarm(context.Context, *pb.AlarmRequest) (*pb.AlarmRespo
 func TestEveryMethodHasARule(t *testing.T) {
 	served := map[string]bool{}
 	for _, desc := range []grpc.ServiceDesc{
-		kvDesc, watchDesc, stub.Lease_ServiceDesc, stub.Cluster_ServiceDesc, stub.Maintenance_ServiceDesc,
+		kvDesc, stub.Watch_ServiceDesc, stub.Lease_ServiceDesc,
+		stub.Cluster_ServiceDesc, stub.Maintenance_ServiceDesc,
 		stub.Auth_ServiceDesc, stub.Lock_ServiceDesc, stub.Election_ServiceDesc,
 	} {
 		for _, m := range desc.Methods {

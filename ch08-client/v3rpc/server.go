@@ -19,9 +19,9 @@ import (
 // log. Reads wait for a ReadIndex round first, unless they are serializable.
 type RaftKV interface {
 	Range(ctx context.Context, r *pb.RangeRequest) (*apply.RangeResponse, error)
-	Put(ctx context.Context, r *pb.PutRequest) (*apply.PutResponse, error)
-	DeleteRange(ctx context.Context, r *pb.DeleteRangeRequest) (*apply.DeleteRangeResponse, error)
-	Txn(ctx context.Context, r *pb.TxnRequest) (*apply.TxnResponse, error)
+	Put(ctx context.Context, r *pb.PutRequest) (*pb.PutResponse, error)
+	DeleteRange(ctx context.Context, r *pb.DeleteRangeRequest) (*pb.DeleteRangeResponse, error)
+	Txn(ctx context.Context, r *pb.TxnRequest) (*pb.TxnResponse, error)
 	Compact(ctx context.Context, r *pb.CompactionRequest) (*pb.CompactionResponse, error)
 }
 

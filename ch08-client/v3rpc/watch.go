@@ -31,30 +31,9 @@ const (
 	minProgressInterval = 100 * time.Millisecond
 )
 
-// watcherService is the interface that gRPC requires of the handler for watchDesc. Unlike the generated
-// interface, it takes an untyped stream.
-type watcherService interface {
-	Watch(stream grpc.ServerStream) error
-}
-
-// watchDesc describes the Watch service to gRPC. It uses the names from the proto file, but its
-// handler sends a [watchResponse] instead of the generated message type.
-var watchDesc = grpc.ServiceDesc{
-	ServiceName: stub.Watch_ServiceDesc.ServiceName,
-	HandlerType: (*watcherService)(nil),
-	Metadata:    stub.Watch_ServiceDesc.Metadata,
-	Streams: []grpc.StreamDesc{{
-		StreamName:    "Watch",
-		ServerStreams: true,
-		ClientStreams: true,
-		Handler: func(srv any, stream grpc.ServerStream) error {
-			return srv.(watcherService).Watch(stream)
-		},
-	}},
-}
-
 // watchServer implements the Watch service (book §8.2.1). It creates a serverWatchStream for each call.
 type watchServer struct {
+	stub.UnimplementedWatchServer
 	hdr              header
 	watchable        mvcc.Watchable
 	authorizer       Authorizer
@@ -82,7 +61,7 @@ func newWatchServer(
 }
 
 // Watch serves one stream until either the client or the server closes it.
-func (s *watchServer) Watch(stream grpc.ServerStream) error {
+func (s *watchServer) Watch(stream stub.Watch_WatchServer) error {
 	sws := &serverWatchStream{
 		hdr:              &s.hdr,
 		stream:           stream,

@@ -75,17 +75,19 @@ func (m *member) setAlarm(kind pb.AlarmType, active bool) {
 
 // succeeds reports whether all compares hold, by applying a transaction whose branches are empty.
 func (m *member) succeeds(compares ...*pb.Compare) bool {
-	return m.apply(txn(nil, nil, compares...)).Resp.(*apply.TxnResponse).Succeeded
+	return m.apply(txn(nil, nil, compares...)).Resp.(*pb.TxnResponse).Succeeded
 }
 
 // version returns the version of a key, or 0 if the key does not exist.
 func (m *member) version(key string) int64 {
-	found, err := apply.Range(m.kv, &pb.RangeRequest{Key: []byte(key)})
+	encoded, err := apply.Range(m.kv, &pb.RangeRequest{Key: []byte(key)})
+	require.NoError(m.T, err)
+	found, err := encoded.Proto()
 	require.NoError(m.T, err)
 	if len(found.Kvs) == 0 {
 		return 0
 	}
-	return found.Kvs[0].Version()
+	return found.Kvs[0].Version
 }
 
 type ops = []*pb.RequestOp

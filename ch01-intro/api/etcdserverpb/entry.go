@@ -20,7 +20,7 @@ import (
 // includes the errors from both decoders, and the server must not guess what the entry means.
 //
 // The empty entry that a new leader appends has no request, so callers must check for empty data
-// first. The value of a large put aliases data rather than being copied.
+// first.
 func DecodeRaftEntry(data []byte) (raftReq *InternalRaftRequest, v2 *Request, err error) {
 	raftReq, v2, internalErr := decodeInternal(data)
 	if internalErr == nil {
@@ -37,7 +37,7 @@ func DecodeRaftEntry(data []byte) (raftReq *InternalRaftRequest, v2 *Request, er
 
 func decodeInternal(data []byte) (*InternalRaftRequest, *Request, error) {
 	raftReq := new(InternalRaftRequest)
-	if err := raftReq.unmarshalSharingValue(data); err != nil {
+	if err := raftReq.UnmarshalVT(data); err != nil {
 		return nil, nil, err
 	}
 	if raftReq.V2 == nil {

@@ -4,6 +4,8 @@ import (
 	"fmt"
 
 	"google.golang.org/protobuf/encoding/protowire"
+
+	"insideetcd/ch01-intro/api/wire"
 )
 
 // RawKeyValue is an encoded KeyValue, as the storage layer keeps it on disk.
@@ -21,8 +23,9 @@ import (
 //
 // Invariants:
 //  1. If the encoding is well formed, every accessor returns the same result as Decode.
-//  2. Accessors never allocate or panic. If the bytes are corrupt, they return the field if it
-//     comes before the corruption, and zero otherwise. Only Decode reports an error.
+//  2. Accessors never panic, and do not allocate unless the bytes are corrupt. In that case, they
+//     return the field if it comes before the corruption, and zero otherwise. Only Decode reports
+//     an error.
 //  3. The results of Key and Value alias the RawKeyValue, so they keep all of it from being garbage
 //     collected. They must not be modified.
 type RawKeyValue []byte
@@ -37,7 +40,11 @@ const (
 	fieldLease          protowire.Number = 6
 )
 
-const tagValue = uint64(fieldValue)<<3 | uint64(protowire.BytesType)
+// Encode returns the encoding of kv.
+func (kv *KeyValue) Encode() RawKeyValue {
+	b, _ := kv.MarshalVTStrict() // encoding a KeyValue cannot fail
+	return b
+}
 
 // Key returns the key. The result aliases r.
 func (r RawKeyValue) Key() []byte { return r.bytesField(fieldKey) }
@@ -58,24 +65,17 @@ func (r RawKeyValue) Version() int64 { return r.intField(fieldVersion) }
 func (r RawKeyValue) Lease() int64 { return r.intField(fieldLease) }
 
 // WithoutValue returns a copy of r with the value removed, for use in a keys-only range response.
-// If r has no value, WithoutValue returns r itself.
-func (r RawKeyValue) WithoutValue() RawKeyValue {
-	value := r.last(tagValue)
-	if value == nil {
-		return r
-	}
-	return r.AppendWithoutValue(make(RawKeyValue, 0, len(r)-len(value)))
-}
+func (r RawKeyValue) WithoutValue() RawKeyValue { return r.AppendWithoutValue(nil) }
 
 // AppendWithoutValue appends all of r except its value to b, and returns the extended slice.
 func (r RawKeyValue) AppendWithoutValue(b []byte) []byte {
 	rest := []byte(r)
 	for len(rest) > 0 {
-		tag, _, size := firstField(rest)
-		if size == 0 {
+		field, _, size := protowire.ConsumeField(rest)
+		if size < 0 {
 			break
 		}
-		if tag != tagValue {
+		if field != fieldValue {
 			b = append(b, rest[:size]...)
 		}
 		rest = rest[size:]
@@ -102,86 +102,56 @@ type Header struct {
 // Header decodes the key, the revisions and the version in one pass. ok reports whether r is well
 // formed, that is, whether Decode would succeed.
 func (r RawKeyValue) Header() (h Header, ok bool) {
-	for rest := []byte(r); len(rest) > 0; {
-		tag, n, size := firstField(rest)
-		num, typ := protowire.DecodeTag(tag)
-		if size == 0 || num < fieldKey || (num <= fieldLease && typ != wireType(num)) {
-			return h, false
-		}
-
-		switch value := rest[n:size]; num {
+	d := r.decoder()
+	for d.Next() {
+		switch d.Field() {
 		case fieldKey:
-			h.Key = content(value)
+			h.Key = d.Bytes()
 		case fieldCreateRevision:
-			h.CreateRevision = number(value)
+			h.CreateRevision = int64(d.Varint())
 		case fieldModRevision:
-			h.ModRevision = number(value)
+			h.ModRevision = int64(d.Varint())
 		case fieldVersion:
-			h.Version = number(value)
+			h.Version = int64(d.Varint())
 		case fieldValue:
+			d.Bytes() // checks the wire type
+		case fieldLease:
+			d.Varint() // checks the wire type
+			h.HasOtherFields = true
 		default:
 			h.HasOtherFields = true
 		}
-		rest = rest[size:]
 	}
-	return h, true
+	return h, d.Err() == nil
 }
 
-// content decodes the value of a length-delimited field. The result has no spare capacity.
-func content(value []byte) []byte {
-	data, _ := protowire.ConsumeBytes(value)
-	return data[:len(data):len(data)]
-}
+func (r RawKeyValue) decoder() wire.Decoder { return wire.NewDecoder("mvccpb.KeyValue", r).Aliasing() }
 
-// number decodes the value of a varint field.
-func number(value []byte) int64 {
-	v, _ := protowire.ConsumeVarint(value)
-	return int64(v)
-}
-
-func wireType(num protowire.Number) protowire.Type {
-	if num == fieldKey || num == fieldValue {
-		return protowire.BytesType
-	}
-	return protowire.VarintType
-}
-
-// bytesField returns the value of a length-delimited field.
-func (r RawKeyValue) bytesField(num protowire.Number) []byte {
-	return content(r.last(protowire.EncodeTag(num, protowire.BytesType)))
-}
-
-// intField returns the value of a varint field.
-func (r RawKeyValue) intField(num protowire.Number) int64 {
-	return number(r.last(protowire.EncodeTag(num, protowire.VarintType)))
-}
-
-// last returns the encoded value of the last field with the given tag, or nil if there is none.
-// Protobuf specifies that the last value wins if a field appears more than once.
-func (r RawKeyValue) last(tag uint64) (value []byte) {
-	for rest := []byte(r); len(rest) > 0; {
-		got, n, size := firstField(rest)
-		if size == 0 {
-			break
+// bytesField returns the value of a length-delimited field. It reads all of r, because protobuf
+// specifies that the last value wins if a field appears more than once.
+func (r RawKeyValue) bytesField(field protowire.Number) (value []byte) {
+	d := r.decoder()
+	for d.Next() {
+		if d.Field() != field {
+			continue
 		}
-		if got == tag {
-			value = rest[n:size]
+		if v := d.Bytes(); d.Err() == nil {
+			value = v
 		}
-		rest = rest[size:]
 	}
 	return value
 }
 
-// firstField parses the first field of b. It returns the field's tag (its number and wire type),
-// the size of the tag, and the size of the whole field. All three are 0 if the field is corrupt.
-func firstField(b []byte) (tag uint64, tagSize, size int) {
-	num, typ, n := protowire.ConsumeTag(b)
-	if n < 0 {
-		return 0, 0, 0
+// intField is like bytesField, but for a varint field.
+func (r RawKeyValue) intField(field protowire.Number) (value int64) {
+	d := r.decoder()
+	for d.Next() {
+		if d.Field() != field {
+			continue
+		}
+		if v := int64(d.Varint()); d.Err() == nil {
+			value = v
+		}
 	}
-	value := protowire.ConsumeFieldValue(num, typ, b[n:])
-	if value < 0 {
-		return 0, 0, 0
-	}
-	return protowire.EncodeTag(num, typ), n, n + value
+	return value
 }

@@ -1,7 +1,9 @@
-// Package wire provides helpers for encoding protobuf messages by hand. They are used for the
-// messages of Raft and the write-ahead log, and for etcdserverpb's Request and Metadata. Generated
-// code would also work, but hand-written code shows how the encoding works, and these messages are
-// encoded so often that encoding them must not allocate.
+// Package wire provides helpers for encoding protobuf messages by hand. Everything that is not encoded
+// by generated code is encoded with them. That includes the messages of Raft and the write-ahead log,
+// and etcdserverpb's Request and Metadata. Generated code would also work for those, but hand-written
+// code shows how the encoding works, and they are encoded so often that encoding them must not allocate.
+// The helpers also place stored key-value pairs in range responses and watch events without decoding
+// them, which generated code cannot do.
 //
 // An encoded message is a sequence of fields. Each field consists of a tag, which is a varint that
 // combines the field number and the wire type, followed by a value. These messages use only two

@@ -1,10 +1,11 @@
 // Package codec encodes and decodes the messages of the v3 API for gRPC. The client and the server
-// both use this package, so it imports neither of them. Some of the server's responses (chapter 7) can
-// encode themselves, and the codec recognizes those responses by their methods.
+// both use this package, so it imports neither of them. The server's range and watch responses encode
+// themselves, and the codec recognizes those responses by their methods.
 package codec
 
 import (
 	"fmt"
+	"slices"
 
 	"google.golang.org/grpc/encoding"
 	"google.golang.org/grpc/mem"
@@ -18,7 +19,7 @@ import (
 // These rules govern who owns the bytes:
 //
 //	C1  Marshal writes a message into a single buffer of exactly the right size, and hands that buffer
-//	    to gRPC. The message, including any stored key-value pairs, may be reused once Marshal returns.
+//	    to gRPC. The message, including any encoded events, may be reused once Marshal returns.
 //	C2  gRPC returns the buffer to the pool after copying it into HTTP/2 frames. From then on, the
 //	    buffer may be overwritten.
 //	C3  Unmarshal copies every string and byte slice out of the received buffer, because gRPC reuses
@@ -40,8 +41,8 @@ var _ encoding.CodecV2 = Codec{}
 // Name returns the content subtype for protobuf, as in "application/grpc+proto".
 func (Codec) Name() string { return "proto" }
 
-// selfEncoder is a message that can append its own encoding to a buffer. The server's responses
-// (chapter 7) do that, because they contain key-value pairs that are stored already encoded.
+// selfEncoder is a message that can append its own encoding to a buffer. The server's watch responses
+// do that, because their events are already encoded.
 type selfEncoder interface {
 	Size() int
 	AppendTo(b []byte) []byte
@@ -64,11 +65,11 @@ var responseBuffers = func() mem.BufferPool {
 	return pool
 }()
 
-// splitEncoder is a message that may already have most of its encoding in memory. Pieces returns the
-// encoding in three consecutive parts, of which the middle one, list, is the part that was already in
-// memory. If list is nil, the message has to be encoded in the usual way.
+// splitEncoder is a message that already has most of its encoding in memory, as the response to a range
+// does (chapter 7). Pieces returns the encoding in three consecutive parts, of which the middle one is
+// the part that was already in memory.
 type splitEncoder interface {
-	Pieces() (before, list, behind []byte)
+	Pieces() (before, list, after []byte)
 	Recycle()
 }
 
@@ -90,10 +91,12 @@ type Inspector interface {
 // rules C1 and C4 of [Codec].
 func (c Codec) Marshal(v any) (mem.BufferSlice, error) {
 	if m, ok := v.(splitEncoder); ok {
-		if before, list, behind := m.Pieces(); list != nil {
-			shared := mem.NewBuffer(&list, recycler(m.Recycle))
-			return c.countSent(mem.BufferSlice{mem.SliceBuffer(before), shared, mem.SliceBuffer(behind)}), nil
+		before, list, after := m.Pieces()
+		if mem.IsBelowBufferPoolingThreshold(len(list)) { // copying so little is cheaper than sharing it
+			return c.countSent(mem.BufferSlice{mem.SliceBuffer(slices.Concat(before, list, after))}), nil
 		}
+		shared := mem.NewBuffer(new(list), recycler(m.Recycle))
+		return c.countSent(mem.BufferSlice{mem.SliceBuffer(before), shared, mem.SliceBuffer(after)}), nil
 	}
 
 	size, err := encodedSize(v)

@@ -9,7 +9,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"google.golang.org/grpc/mem"
-	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
@@ -33,17 +32,22 @@ func stored(t testing.TB, key, value string) (mvccpb.RawKeyValue, *mvccpb.KeyVal
 	return raw, kv
 }
 
-// oneList is a view that returns the same list for every range.
-type oneList struct{ mvcc.RangeResult }
+// oneList is a view that has the same records in every range.
+type oneList []mvccpb.RawKeyValue
 
 func (oneList) FirstRev() int64 { return -1 }
-func (l oneList) Rev() int64    { return l.RangeResult.Rev }
+func (oneList) Rev() int64      { return 42 }
 func (l oneList) Range(_ interval.Interval, ro mvcc.RangeOptions) (mvcc.RangeResult, error) {
-	for i, kv := range l.KVs {
-		l.Framed = protowire.AppendBytes(append(l.Framed, ro.FrameTag), kv)
-		l.KVs[i] = l.Framed[len(l.Framed)-len(kv):]
-	}
-	return l.RangeResult, nil
+	ro.Borrow(l)
+	return mvcc.RangeResult{Count: int64(len(l))}, nil
+}
+
+// listOf returns the response to a request for at most limit of the records.
+func listOf(t testing.TB, limit int64, records ...mvccpb.RawKeyValue) *apply.RangeResponse {
+	resp, err := apply.Range(oneList(records), &pb.RangeRequest{Limit: limit})
+	require.NoError(t, err)
+	resp.Header = header1()
+	return resp
 }
 
 // encodings holds one response in two forms: the server's own type, and the generated protobuf message.
@@ -56,41 +60,15 @@ type encodings struct {
 func answers(t testing.TB) []encodings {
 	raw, kv := stored(t, "key", "value")
 	big, bigKV := stored(t, "big", string(bytes.Repeat([]byte("x"), 70_000)))
-	deletedRaw, deletedKV := stored(t, "", "")
-
-	rng := &apply.RangeResponse{Header: header1(), Kvs: []mvccpb.RawKeyValue{raw, big}, More: true, Count: 300}
-	rngP := &pb.RangeResponse{Header: header1(), Kvs: []*mvccpb.KeyValue{kv, bigKV}, More: true, Count: 300}
-	putA := &apply.PutResponse{Header: &pb.ResponseHeader{Revision: 7}, PrevKv: raw}
-	putP := &pb.PutResponse{Header: &pb.ResponseHeader{Revision: 7}, PrevKv: kv}
-	delA := &apply.DeleteRangeResponse{Header: header1(), Deleted: 2, PrevKvs: []mvccpb.RawKeyValue{raw, deletedRaw}}
-	delP := &pb.DeleteRangeResponse{Header: header1(), Deleted: 2, PrevKvs: []*mvccpb.KeyValue{kv, deletedKV}}
-	inner := &apply.TxnResponse{
-		Header:    &pb.ResponseHeader{},
-		Responses: []apply.ResponseOp{{Put: putA}, {DeleteRange: delA}},
-	}
-	innerP := &pb.TxnResponse{Header: &pb.ResponseHeader{}, Responses: []*pb.ResponseOp{
-		{Response: &pb.ResponseOp_ResponsePut{ResponsePut: putP}},
-		{Response: &pb.ResponseOp_ResponseDeleteRange{ResponseDeleteRange: delP}},
+	put := &pb.PutResponse{Header: header1(), PrevKv: bigKV}
+	txn := &pb.TxnResponse{Header: header1(), Succeeded: true, Responses: []*pb.ResponseOp{
+		{Response: &pb.ResponseOp_ResponsePut{ResponsePut: put}},
 	}}
-	view := oneList{mvcc.RangeResult{KVs: []mvccpb.RawKeyValue{big}, Count: 9, Rev: 3}}
-	listed, err := apply.Range(view, &pb.RangeRequest{Limit: 1})
-	require.NoError(t, err)
 	return []encodings{
-		{"range", rng, rngP},
-		{"range in pieces", listed,
-			&pb.RangeResponse{Header: &pb.ResponseHeader{Revision: 3}, Kvs: []*mvccpb.KeyValue{bigKV}, Count: 9}},
-		{"empty range", &apply.RangeResponse{Header: header1()}, &pb.RangeResponse{Header: header1()}},
-		{"put", &apply.PutResponse{Header: header1()}, &pb.PutResponse{Header: header1()}},
-		{"put with the previous key-value", putA, putP},
-		{"delete", delA, delP},
-		{"txn, nested",
-			&apply.TxnResponse{
-				Header: header1(), Succeeded: true, Responses: []apply.ResponseOp{{Range: rng}, {Txn: inner}},
-			},
-			&pb.TxnResponse{Header: header1(), Succeeded: true, Responses: []*pb.ResponseOp{
-				{Response: &pb.ResponseOp_ResponseRange{ResponseRange: rngP}},
-				{Response: &pb.ResponseOp_ResponseTxn{ResponseTxn: innerP}},
-			}}},
+		{"range", listOf(t, 2, raw, big, raw),
+			&pb.RangeResponse{Header: header1(), Kvs: []*mvccpb.KeyValue{kv, bigKV}, More: true, Count: 3}},
+		{"empty range", listOf(t, 0), &pb.RangeResponse{Header: header1()}},
+		{"txn", txn.CloneVT(), txn},
 		{"compaction", &pb.CompactionResponse{Header: header1()}, &pb.CompactionResponse{Header: header1()}},
 		{"status", &pb.StatusResponse{Header: header1(), Version: "3.4.45", DbSize: 1 << 33, Errors: []string{"a", ""}}, &pb.StatusResponse{Header: header1(), Version: "3.4.45", DbSize: 1 << 33, Errors: []string{"a", ""}}},
 	}
@@ -107,9 +85,8 @@ func TestCodecWritesTheProtobufEncoding(t *testing.T) {
 			for _, v := range []any{a.own, a.proto} {
 				got, err := Codec{}.Marshal(v)
 				require.NoError(t, err)
-				// Only this one response is sent as several buffers. All the others are encoded into a single
-				// buffer.
-				require.Equal(t, v == a.own && a.name == "range in pieces", len(got) > 1)
+				isLargeRange := v == a.own && a.name == "range"
+				require.Equal(t, isLargeRange, len(got) > 1, "only a large range is sent as several buffers")
 				require.True(t, bytes.Equal(want, got.Materialize()), "%T: the bytes differ from protobuf's", v)
 				got.Free()
 			}
@@ -150,16 +127,13 @@ func (p *overwritingPool) Put(b *[]byte) {
 func TestCodecReturnsBuffersToThePool(t *testing.T) {
 	pool := &overwritingPool{}
 	c := Codec{pool: pool}
-	for i := range answers(t) {
-		a := answers(t)[i] // Get a fresh copy, because the loop clears the key-value pairs.
+	for _, a := range answers(t) {
 		want, err := proto.Marshal(a.proto)
 		require.NoError(t, err)
 		out, err := c.Marshal(a.own)
 		require.NoError(t, err)
-		if r, ok := a.own.(*apply.RangeResponse); ok && len(out) == 1 { // Several buffers would share its memory.
-			for _, kv := range r.Kvs {
-				clear(kv) // Simulate the reuse of the memory.
-			}
+		if txn, ok := a.own.(*pb.TxnResponse); ok {
+			clear(txn.Responses[0].GetResponsePut().PrevKv.Value) // Simulate the reuse of the memory.
 		}
 		require.True(t, bytes.Equal(want, out.Materialize()), a.name)
 		out.Free()
@@ -170,8 +144,8 @@ func TestCodecReturnsBuffersToThePool(t *testing.T) {
 // splitMessage is a message that is already encoded. It counts the calls to Recycle.
 type splitMessage struct{ recycled int }
 
-func (m *splitMessage) Pieces() (before, list, behind []byte) { return nil, make([]byte, 16<<10), nil }
-func (m *splitMessage) Recycle()                              { m.recycled++ }
+func (m *splitMessage) Pieces() (before, list, after []byte) { return nil, make([]byte, 16<<10), nil }
+func (m *splitMessage) Recycle()                             { m.recycled++ }
 
 // The memory of an already encoded message is not reused until gRPC has finished with it (rule C4 of Codec).
 func TestAnEncodedMessageIsRecycledAfterItIsSent(t *testing.T) {
@@ -245,34 +219,6 @@ func TestCodecRejectsInvalidInput(t *testing.T) {
 	require.PanicsWithValue(t, "codec: codec.wrongSize announced 5000 bytes and wrote 4", func() {
 		_, _ = Codec{}.Marshal(wrongSize{5000, 4})
 	})
-}
-
-func BenchmarkMarshal(b *testing.B) {
-	raw, _ := stored(b, "key-0123456789", string(bytes.Repeat([]byte("v"), 256)))
-	list := &apply.RangeResponse{Header: header1(), Count: 10_000}
-	kib, _ := stored(b, "key-0123456789", string(bytes.Repeat([]byte("v"), 1024)))
-	for range 10_000 {
-		list.Kvs = append(list.Kvs, kib)
-	}
-	for _, c := range []struct {
-		name string
-		v    any
-	}{
-		{"put", &apply.PutResponse{Header: header1()}},
-		{"get 256 B", &apply.RangeResponse{Header: header1(), Kvs: []mvccpb.RawKeyValue{raw}, Count: 1}},
-		{"list 10000 × 1 KiB", list},
-	} {
-		b.Run(c.name, func(b *testing.B) {
-			b.ReportAllocs()
-			for b.Loop() {
-				out, err := Codec{}.Marshal(c.v)
-				if err != nil {
-					b.Fatal(err)
-				}
-				out.Free()
-			}
-		})
-	}
 }
 
 func BenchmarkUnmarshal(b *testing.B) {
