@@ -7,8 +7,8 @@ import (
 
 // Save appends a Ready's entries and then the Ready's HardState to the log (book §5.1.4). An empty
 // st means that the state has not changed. The caller must wait for Save to return before it sends
-// the Ready's messages or treats the entries as stable. The only exception is that a leader may send
-// MsgApp earlier (Raft thesis §10.2.1).
+// the Ready's messages or treats the entries as stable. The exceptions are messages that promise
+// nothing about this disk, such as a leader's MsgApp (see raft.Planner, and Raft thesis §10.2.1).
 //
 // Save syncs the log if there are entries, or if the term or the vote has changed. A change to
 // Commit alone is normally not synced, because a member can learn the commit index again after a

@@ -140,7 +140,8 @@ func (t *batchTx) unsafeCommit(stop bool) {
 		t.indexDirty = false
 	}
 
-	// Whether or not mapMayMove is true, this block locks b.mu and releases the readers' old view.
+	// Both cases lock b.mu and release the readers' old view. If the map may move, excludeReaders does
+	// that before the write. Otherwise it happens afterward, so that readers need not wait.
 	b := t.backend
 	mapMayMove := b.mapMayMove(t.bytes, t.pending)
 	if mapMayMove {

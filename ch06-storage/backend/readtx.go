@@ -12,9 +12,9 @@ import (
 // The slices that it returns point into the memory map or the write buffer, so they are valid only
 // until Unlock and must not be modified.
 //
-// A ReadTx is not safe for concurrent use. It blocks neither the writer nor other readers. While it
-// is locked, however, old pages cannot be reused and a file that Defrag has replaced cannot be
-// freed, so a ReadTx must not stay locked while waiting for a client.
+// A ReadTx is not safe for concurrent use. It does not block other readers, and it blocks a commit
+// only if the memory map may have to move. While it is locked, however, old pages cannot be reused and
+// a file that Defrag has replaced cannot be freed, so it must not stay locked while waiting for a client.
 type ReadTx interface {
 	// Lock begins the transaction.
 	Lock()

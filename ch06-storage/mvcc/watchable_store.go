@@ -24,8 +24,8 @@ type WatchableStore struct {
 	limits syncLimits
 	store  atomic.Pointer[Store] // replaced only by Restore
 
-	// replacing is read-locked while a read transaction begins, and write-locked by Restore. That
-	// way no new transaction can use the old backend once Restore has returned.
+	// replacing is read-locked while a read transaction begins and during Range, and write-locked by
+	// Restore. That way no new transaction can use the old backend once Restore has returned.
 	replacing sync.RWMutex
 
 	mu  sync.Mutex // guards hub, and all streams and watchers

@@ -35,7 +35,8 @@ func (c *Control) Write(ctx context.Context, r *pb.InternalRaftRequest, propose 
 
 	readsAtRevision := r.Txn != nil && apply.ReadsAtRevision(r.Txn)
 	for {
-		who, checkedAt, err := c.authorize(ctx, r, readsAtRevision) // such reads need the latest state
+		// Before it reads old revisions for a transaction, the member has to catch up with the leader.
+		who, checkedAt, err := c.authorize(ctx, r, readsAtRevision)
 		if err != nil {
 			return apply.Result{}, err
 		}

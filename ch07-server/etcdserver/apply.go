@@ -97,7 +97,7 @@ func (s *EtcdServer) apply(entries []raftpb.Entry) error {
 // returns an error, this member must stop. A request that merely fails, such as a put with an
 // unknown lease, reports its error in the result instead.
 func (s *EtcdServer) applyEntry(e *raftpb.Entry) (statemachine.Outcome, error) {
-	out, err := s.execute(e)
+	out, err := s.execute(e) // calls Machine.Apply
 	if err != nil {
 		return out, err
 	}

@@ -6,8 +6,8 @@
 // under that ID. When Raft produces a Ready, the save loop appends its entries to the write-ahead
 // log with a single fsync (see package durable). An entry that is both committed and saved goes to
 // the apply loop, which has the state machine execute it and then wakes the caller with the result.
-// Heartbeats and reads never wait for the disk. From time to time, a snapshot replaces the older
-// part of the log.
+// Heartbeats and ReadIndex messages never wait for the disk. From time to time, a snapshot replaces
+// the older part of the log.
 //
 // A linearizable read does not go through the log. Range waits for a ReadIndex round, which it
 // shares with all other waiting reads, and then for the entries up to the returned index to be

@@ -142,14 +142,15 @@ func (s *EtcdServer) propose(ctx, deadline context.Context, data []byte) error {
 		return err
 	}
 
-	if s.Leader() == 0 {
-		merged, cancel := context.WithCancel(ctx)
-		defer cancel()
-		stop := context.AfterFunc(deadline, cancel)
-		defer stop()
-		deadline = merged
+	if s.Leader() != 0 {
+		return s.r.Propose(deadline, data) // returns quickly, so there is no need to watch ctx
 	}
-	return s.r.Propose(deadline, data)
+
+	either, cancel := context.WithCancel(ctx)
+	defer cancel()
+	stop := context.AfterFunc(deadline, cancel)
+	defer stop()
+	return s.r.Propose(either, data)
 }
 
 // responseOf extracts a response of type T from res. If err or res.Err is not nil, responseOf returns

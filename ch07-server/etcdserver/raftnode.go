@@ -80,8 +80,7 @@ type raftNode struct {
 	electedAt     time.Time     // when this member last became the leader
 
 	// contradicted receives the details if the Raft node stops because the leader contradicts this
-	// member's log. The channel is read by stopOnPeerError rather than by the Raft loop, because that
-	// loop may be blocked on the apply loop, which in turn may be blocked on the Raft node.
+	// member's log. The channel is read by stopOnPeerError.
 	contradicted <-chan *raft.Contradiction
 
 	// readStateC carries ReadIndex responses to the read loop. It holds only the newest response,

@@ -5,9 +5,9 @@ import (
 	"insideetcd/ch08-client/v3rpc/rpctypes"
 )
 
-// This file validates requests before they are proposed. It is the one place where this server may be
-// stricter than etcd 3.4, because a rejected request never enters the log. Once an entry is in the
-// log, every member has to apply it in the same way, including members that run etcd itself.
+// This file validates requests before they are proposed. Like package admission, it may be stricter
+// than etcd 3.4, because a rejected request never enters the log. Once an entry is in the log, every
+// member has to apply it in the same way, including members that run etcd itself.
 //
 // A client sees only the first error, so the order of the checks is part of the API. For a
 // transaction, the checks run in this order: the number of operations, the keys of the comparisons,

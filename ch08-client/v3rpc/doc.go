@@ -3,11 +3,11 @@
 //
 // This is the path of a put through the package:
 //
-//	HTTP/2 frame → Codec.Unmarshal → interceptor.admit → kvServer.Put
+//	HTTP/2 frame → interceptor.admit → Codec.Unmarshal → kvServer.Put
 //	                                                       checkPutRequest
 //	                                                       EtcdServer.Put   (ch07: log, apply)
 //	                                                       header.fill
-//	HTTP/2 frame ← Codec.Marshal   ← togRPCError ←─────────┘
+//	HTTP/2 frame ← Codec.Marshal, or togRPCError ←─────────┘
 //
 // In gRPC's terms, a service is a group of methods, and its ServiceDesc specifies how each request is
 // decoded and which handler receives it. An error travels as a status, which is a code and a message.

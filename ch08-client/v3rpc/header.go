@@ -10,7 +10,7 @@ import (
 type header struct {
 	clusterID, memberID uint64
 	raft                RaftStatus
-	kv                  func() mvcc.KV // a function, because a snapshot from the leader replaces the store
+	kv                  func() mvcc.KV
 }
 
 func newHeader(s EtcdServer) header {
