@@ -166,9 +166,6 @@ func newMessageSender(isRemoved func(ids.ID) bool, deliver func([]raftpb.Message
 // send delivers messages, leaving out redundant acknowledgments and anything addressed to a removed
 // member.
 func (s *messageSender) send(messages []raftpb.Message) {
-	if len(messages) == 0 {
-		return
-	}
 	lastAck := len(messages) - 1
 	for lastAck >= 0 && !isAck(messages[lastAck]) {
 		lastAck--

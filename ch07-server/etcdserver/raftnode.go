@@ -14,6 +14,7 @@ import (
 	"insideetcd/ch03-etcdraft/raft"
 	"insideetcd/ch03-etcdraft/raftpb"
 	"insideetcd/ch05-wal-snap/durable"
+	"insideetcd/ch05-wal-snap/fileutil"
 	"insideetcd/ch05-wal-snap/snap"
 	"insideetcd/ch07-server/membership"
 )
@@ -62,7 +63,7 @@ type raftNode struct {
 	toSave       chan plannedReady // has room for one Ready, and Raft never hands out two
 	saveLoopDone chan struct{}
 
-	sendMu sync.Mutex // held by the send method, which both loops call
+	sendMu fileutil.Mutex // held by the send method, which both loops call
 	sender *messageSender
 
 	term, lead      atomic.Uint64
@@ -116,6 +117,7 @@ func newRaftNode(cfg *ServerConfig, b *bootstrapped, sender *messageSender,
 		applyq:        newApplyQueue(cmp.Or(cfg.MaxWaitingBytes, maxWaitingBytes), cfg.ReqTimeout()),
 		toSave:        make(chan plannedReady, 1),
 		saveLoopDone:  make(chan struct{}),
+		sendMu:        fileutil.NewMutex(),
 		applied:       applied,
 		startCommit:   b.commit,
 		contradicted:  b.contradicted,
@@ -322,6 +324,9 @@ func (r *raftNode) apply(committed []raftpb.Entry) {
 // send sends messages to the other members, and keeps track of the highest commit index that it has
 // sent.
 func (r *raftNode) send(messages []raftpb.Message) {
+	if len(messages) == 0 {
+		return
+	}
 	r.sendMu.Lock()
 	defer r.sendMu.Unlock()
 
