@@ -3,6 +3,7 @@ package walk
 import (
 	"fmt"
 	"io/fs"
+	"iter"
 	"path"
 	"regexp"
 	"slices"
@@ -86,26 +87,12 @@ type Bridge []Row
 // ReadBridge reads the table in [BridgeFile], and finds where each of this project's names is
 // declared in the source tree. If the table has mistakes, the error lists each on a line of its own.
 func ReadBridge(top fs.FS) (Bridge, error) {
-	text, err := fs.ReadFile(top, BridgeFile)
-	if err != nil {
-		return nil, fmt.Errorf("%w: run this in the top folder of the project", err)
-	}
-
 	var bridge Bridge
 	r := bridgeReader{top: top, folders: packageFolders(top), declared: map[string]map[string]Declaration{}}
 	r.file = BridgeFile
-	walks, _ := fs.Glob(top, "ch*/book/en/*.md") // the pattern is well-formed
-	for i, line := range strings.Split(strings.TrimSuffix(string(text), "\n"), "\n")[1:] {
-		r.line = i + 2
-		cells := strings.Split(line, "\t")
-		if len(cells) != 6 || (cells[4] == "") != (cells[5] == "") {
-			r.add(r.line, "a row has 6 cells, with tabs between them, and a note in both languages or in none")
-			continue
-		}
+	for cells := range r.rows(6) {
 		id, isFields := strings.CutSuffix(cells[0], " fields")
-		if !slices.ContainsFunc(walks, func(file string) bool { return path.Base(file) == id+".md" }) {
-			r.add(r.line, "there is no walk %s", id)
-		}
+		r.checkWalk("ch*/book", id)
 		bridge = append(bridge, Row{
 			Walk:     id,
 			IsFields: isFields,
@@ -178,8 +165,39 @@ type bridgeReader struct {
 	top      fs.FS
 	folders  map[string][]string               // all folders, keyed by the last element of their path
 	declared map[string]map[string]Declaration // cache of each folder's declarations
+	walks    []string                          // cache of the walks' files
 	line     int
 	mistakes
+}
+
+// rows returns the cells of each row of r.file below the header, and keeps r.line up to date. It reports and skips
+// a row that does not have the given number of cells, or whose note, in the last two cells, is in only one language.
+func (r *bridgeReader) rows(columns int) iter.Seq[[]string] {
+	return func(yield func([]string) bool) {
+		text, err := fs.ReadFile(r.top, r.file)
+		if err != nil {
+			r.add(1, "%v: run this in the top folder of the project", err)
+		}
+		for i, line := range strings.Split(strings.TrimSuffix(string(text), "\n"), "\n")[1:] {
+			r.line = i + 2
+			cells := strings.Split(line, "\t")
+			if len(cells) != columns || (cells[columns-2] == "") != (cells[columns-1] == "") {
+				r.add(r.line, "a row has %d cells, with tabs between them, and a note in both languages or in none", columns)
+			} else if !yield(cells) {
+				return
+			}
+		}
+	}
+}
+
+// checkWalk reports a mistake unless the walk with the given ID is in a folder that matches the pattern.
+func (r *bridgeReader) checkWalk(pattern, id string) {
+	if r.walks == nil {
+		r.walks, _ = fs.Glob(r.top, pattern+"/en/*.md") // the pattern is well-formed
+	}
+	if !slices.ContainsFunc(r.walks, func(file string) bool { return path.Base(file) == id+".md" }) {
+		r.add(r.line, "there is no walk %s", id)
+	}
 }
 
 func list(cell string) []string {
