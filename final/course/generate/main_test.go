@@ -93,6 +93,23 @@ func TestAWalkGetsItsCodeAndLinksToEtcd(t *testing.T) {
 	}
 }
 
+// The notes on functions are listed in the order of their rows, in the same section as the rest of the bridge.
+func TestAWalkListsItsFunctions(t *testing.T) {
+	top := repository()
+	edit(top, walk.BridgeFile, "Append\t\t", "Append\tSimilar.\t相似。")
+	top["ch02/book/functions.tsv"] = &fstest.MapFile{Data: []byte("head\n" +
+		"2.2\twal/wal.go:Save:7\tSaves.\t寫入。\n2.2\twal/wal.go:Save:9\tSyncs.\t落盤。\n2.2\twal/wal.go:Open:3\tOpens.\t打開。\n")}
+	files := generateTwice(t, walks, top)
+
+	const file = "https://github.com/etcd-io/etcd/blob/v3.3.8/wal/wal.go"
+	english := string(files["ch02/book/en/2.2.md"])
+	assert.Contains(t, english, "</summary>\n\n1. [`Save`]("+file+"#L7) (wal/wal.go): Saves.\n"+
+		"    - [From line 9]("+file+"#L9): Syncs.\n"+
+		"2. [`Open`]("+file+"#L3) (wal/wal.go): Opens.\n\n</details>\n\n<details><summary>Where they are")
+	assert.Equal(t, 1, strings.Count(english, "## The book's functions"))
+	assert.Contains(t, string(files["ch02/book/zh-CN/2.2.md"]), "#L9)：落盘。")
+}
+
 // A lesson is the README of a chapter. The lesson in the sample repository asks for an excerpt of Log that shows
 // the field last, and for a figure. The generated page must have both. It must also list the chapter's walks
 // (guided readings of the code) with their opening questions, and link to the chapter's lab.

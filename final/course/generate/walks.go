@@ -22,9 +22,17 @@ var (
 	inEtcd      = lang.Text{EN: "In etcd's source: %s", ZH: "etcd的原始碼：%s"}
 	bothTimes   = lang.Text{EN: "3.3 %s · today (3.7) %s", ZH: "3.3 %s · 現在（3.7） %s"}
 	onlyHere    = lang.Text{EN: "no counterpart; only this project has this code", ZH: "沒有對應的部分，這段程式碼只有本專案有"}
-	functions   = lang.Text{
-		EN: "## The book's functions\n\n<details><summary>Where they are in etcd %s, in %s, and in this project</summary>\n\n| 3.3 | today | this project | note |",
-		ZH: "## 書中的函式\n\n<details><summary>它們在etcd %s、%s和本專案中的位置</summary>\n\n| 3.3 | 現在 | 本專案 | 說明 |",
+
+	functionsHeading = lang.Text{EN: "## The book's functions", ZH: "## 書中的函式"}
+	notesHead        = lang.Text{
+		EN: "<details><summary>What they do in etcd %s, in reading order</summary>",
+		ZH: "<details><summary>按閱讀順序逐個講解（etcd %s）</summary>",
+	}
+	functionItem = lang.Text{EN: "%d. [`%s`](%s) (%s): %s", ZH: "%d. [`%s`](%s)（%s）：%s"}
+	phaseItem    = lang.Text{EN: "- [From line %d](%s): %s", ZH: "- [第%d行起](%s)：%s"}
+	placesHead   = lang.Text{
+		EN: "<details><summary>Where they are in etcd %s, in %s, and in this project</summary>\n\n| 3.3 | today | this project | note |",
+		ZH: "<details><summary>它們在etcd %s、%s和本專案中的位置</summary>\n\n| 3.3 | 現在 | 本專案 | 說明 |",
 	}
 	structsHeading = lang.Text{EN: "## The structs and their fields", ZH: "## 結構體與欄位"}
 	fieldsHead     = lang.Text{
@@ -54,8 +62,9 @@ var appliesRule = regexp.MustCompile(`(?s)func \(s \*Server\).*\bRule[A-Z]`)
 func walks(top fs.FS) (output, error) {
 	english, walksErr := walk.Read(top, lang.English)
 	bridge, bridgeErr := walk.ReadBridge(top)
+	functions, functionsErr := walk.ReadFunctions(top)
 	emptied, labsErr := walk.EmptiedByLabs(top)
-	errs := []error{walksErr, bridgeErr, labsErr}
+	errs := []error{walksErr, bridgeErr, functionsErr, labsErr}
 	comments := walk.ReadComments(top)
 
 	// Only the English walks say which lines of code to show, so all languages use their excerpts.
@@ -101,7 +110,7 @@ func walks(top fs.FS) (output, error) {
 			if w.IsLesson() {
 				parts = append(lessonParts(w, code[w.ID]), listOfWalksAndLabs(top, w, all))
 			} else {
-				parts = walkParts(w, code[w.ID], bridge)
+				parts = walkParts(w, code[w.ID], bridge, functions)
 			}
 			files[w.File()] = page(w, navigation(all, i), parts)
 		}
@@ -185,7 +194,7 @@ func page(w walk.Walk, navigation string, parts []string) []byte {
 }
 
 // walkParts returns the headings and texts of a walk, with the generated parts between them.
-func walkParts(w walk.Walk, code []stopCode, bridge walk.Bridge) (parts []string) {
+func walkParts(w walk.Walk, code []stopCode, bridge walk.Bridge, functions []walk.Function) (parts []string) {
 	rows := bridge.Of(w)
 	for _, s := range w.Sections {
 		heading, text := "## "+s.Heading, s.Text.Markdown
@@ -219,8 +228,8 @@ func walkParts(w walk.Walk, code []stopCode, bridge walk.Bridge) (parts []string
 			parts = append(parts, heading, begin, text, generated("", "</details>\n"))
 
 		case walk.Think:
-			if len(rows) > 0 {
-				parts = append(parts, generated("", functionTable(w, rows)))
+			if lists := functionList(w, functions) + functionTable(w, rows); lists != "" {
+				parts = append(parts, generated("", functionsHeading.In(w.In)+"\n"+lists))
 			}
 			parts = append(parts, heading, text)
 
@@ -362,10 +371,30 @@ func placeLinks(places []walk.Place) string {
 
 func orDash(links []string) string { return cmp.Or(strings.Join(links, ", "), "–") }
 
+// functionList returns a collapsed list of the functions that belong to w, with their notes and phases. It returns ""
+// if there are none.
+func functionList(w walk.Walk, functions []walk.Function) string {
+	var list strings.Builder
+	for i, f := range w.Functions(functions) {
+		fmt.Fprintf(&list, functionItem.In(w.In)+"\n", i+1, f.Symbol, f.URL(), f.Path, f.Text.In(w.In))
+		for _, phase := range f.Phases {
+			fmt.Fprintf(&list, "    "+phaseItem.In(w.In)+"\n", phase.Line, phase.URL(), phase.Text.In(w.In))
+		}
+	}
+	if list.Len() == 0 {
+		return ""
+	}
+	return "\n" + fmt.Sprintf(notesHead.In(w.In), walk.BookTag) + "\n\n" + list.String() + "\n</details>\n"
+}
+
 // functionTable returns a collapsed table that shows where each function discussed in the book is found
-// in etcd 3.3, in the current version of etcd, and in this project.
+// in etcd 3.3, in the current version of etcd, and in this project. It returns "" if there are no rows.
 func functionTable(w walk.Walk, rows walk.Bridge) string {
-	table := fmt.Sprintf(functions.In(w.In), walk.BookTag, walk.TodayTag) + "\n|---|---|---|---|\n"
+	if len(rows) == 0 {
+		return ""
+	}
+
+	table := "\n" + fmt.Sprintf(placesHead.In(w.In), walk.BookTag, walk.TodayTag) + "\n|---|---|---|---|\n"
 	for _, r := range rows {
 		var ours []string
 		for _, name := range r.Ours {

@@ -78,8 +78,12 @@ func (d Declaration) SelectAround(lines []int) []LineKind {
 		}
 	}
 
-	// Leave out only longer runs of lines, and begin each with a gap, even if it consists of comments.
 	kinds := d.complete(code, shown)
+	for _, line := range lines {
+		kinds[line-d.FirstLine] = Shown // it may be a comment on code that is left out
+	}
+
+	// Leave out only longer runs of lines, and begin each with a gap, even if it consists of comments.
 	for first := 0; first < len(kinds); first++ {
 		end := first
 		for end < len(kinds) && kinds[end] != Shown {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io/fs"
 	"path"
+	"slices"
 	"strings"
 
 	"insideetcd/ch01-intro/support/lang"
@@ -50,4 +51,9 @@ func ReadFunctions(top fs.FS) (functions []Function, err error) {
 		err = errors.Join(err, r.joined())
 	}
 	return functions, err
+}
+
+// Functions returns those of the given functions that w lists.
+func (w Walk) Functions(all []Function) []Function {
+	return slices.DeleteFunc(slices.Clone(all), func(f Function) bool { return f.Walk != w.ID })
 }

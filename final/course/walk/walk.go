@@ -39,17 +39,32 @@
 // pages then fold it. If a lesson moves on to something that no picture shows, put <!-- no picture -->
 // after that paragraph. The picture is then hidden until the next cue.
 //
-// At a stop, the web pages show etcd's code by default. If the stop links to a line of it, the link's text
-// appears as a note next to that line, so it should say what the line does.
+// At a stop, the web pages show etcd's code by default. If the stop links to a line of it, that line is
+// highlighted, and is never folded away. If the link has a title, the title appears as a note below the line, so
+// it must make sense by itself. A title contains no double quotes, parentheses or "|". In a numbered step, a link
+// without a title uses its text as the note.
+//
+//	[exits](https://github.com/…/raft.go#L233 "After a failed save, nobody knows what is on the disk.")
+//
+// The notes on etcd's functions, and on the methods of its interfaces, are in each chapter's book/functions.tsv.
+// Below a header, each row has four cells with tabs between them: the ID of one of the chapter's walks, a place in
+// the book's etcd, and the note in English and in Traditional Chinese, as inline Markdown without "|".
+//
+//	3.1.4    raft/log.go:raftLog.maybeAppend:76    English    Chinese
+//
+// The number is the line of the function's name. A row with the same path and symbol as the row above it explains a
+// phase of that function, and gives the line at which the phase begins. Each function is listed once, and the rows
+// of a walk are in reading order.
 //
 // Running `go generate ./...` writes the Simplified Chinese pages, and fills in the parts between
 // <!-- generated --> and <!-- end -->. These hold the navigation, the figures, the code, and what comes from
-// the [Bridge]: links into etcd, and the notes on the fields of its structs. The parser ignores them.
+// the [Bridge] and from functions.tsv: links into etcd, and the notes on its fields and functions. The parser
+// ignores them.
 //
 // The parser for a single page is in parse.go and cue.go, and read.go loads all of the pages. The
-// code that finds declarations is in source.go, excerpt.go chooses the lines to show, and comments.go
-// translates their comments. The tests in final/test/repocheck verify that the names on a page exist, and
-// that its commands print the output that it shows.
+// two kinds of tables are read by bridge.go and functions.go. The code that finds declarations is in source.go,
+// excerpt.go chooses the lines to show, and comments.go translates their comments. The tests in
+// final/test/repocheck verify that the names on a page exist, and that its commands print the output that it shows.
 package walk
 
 import (
