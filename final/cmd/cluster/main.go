@@ -168,7 +168,10 @@ func parse(fs *flag.FlagSet, args []string, port int, out io.Writer) (o options,
 	}
 
 	if fs.NArg() > 0 {
-		return o, fmt.Errorf("%q is not a flag; write storm or drill NAME before the flags", fs.Arg(0))
+		return o, fmt.Errorf("%q is not a flag; write storm or drill NAME before the flags, or %s", fs.Arg(0), releaseHint)
+	}
+	if versionNumber.MatchString(useForAll) {
+		return o, fmt.Errorf("-use %s: want a program, not a version; %s", useForAll, releaseHint)
 	}
 	if o.members < 1 || o.members > maxMembers {
 		return o, fmt.Errorf("-n %d: want 1 to %d members", o.members, maxMembers)
@@ -300,6 +303,9 @@ func greet(s *screen, o options, c *localcluster.Cluster, page string, hasSource
 	s.show("")
 	if len(o.use) < o.members {
 		s.say(emulating, emulatedVersion)
+	}
+	if o.allRun(useBook) {
+		s.say(runningBook)
 	}
 	if !hasSources {
 		s.say(noSources)

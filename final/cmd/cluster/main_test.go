@@ -383,3 +383,10 @@ func TestARemovedMemberNoLongerCounts(t *testing.T) {
 	require.NotContains(t, c.String(), "unexpectedly")
 	c.quit()
 }
+
+func TestMistakenWaysToRunTheBooksEtcdGetAHint(t *testing.T) {
+	for _, args := range []string{"-use 3.3", "-use v3.3.8", "book"} {
+		_, err := parse(flag.NewFlagSet("", flag.ContinueOnError), strings.Fields(args), 0, io.Discard)
+		require.ErrorContains(t, err, "pass -use book", args)
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/final/course/companion"
@@ -19,7 +20,14 @@ const (
 	useLatest = "latest"
 )
 
+// releaseHint ends an error message about a command line that may have been meant to run one of those releases.
+const releaseHint = "pass -use book to run the book's etcd 3.3.8"
+
+// versionNumber matches a value of -use such as 3.3 or v3.3.8.
+var versionNumber = regexp.MustCompile(`^v?\d[\d.]*$`)
+
 var (
+	runningBook = lang.Text{EN: "The members run the book's etcd, 3.3.8.", ZH: "各成員執行的是書中的etcd 3.3.8。"}
 	building    = lang.Text{EN: "Building %s. The first time takes a few minutes.", ZH: "正在編譯%s，第一次需要幾分鐘。"}
 	cannotBuild = lang.Text{
 		EN: "building %s: %w\nIf a download failed, choose another proxy: go env -w GOPROXY=https://goproxy.cn,direct",

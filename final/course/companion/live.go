@@ -53,6 +53,10 @@ var liveWords = map[string]lang.Text{
 		EN: "This is a recording of three real members, in which the leader is killed and comes back. To break a cluster of your own, run go run ./final/cmd/cluster",
 		ZH: "這是三個真實成員的重播：Leader被強制結束，之後再重新啟動。想自己製造故障，請執行go run ./final/cmd/cluster",
 	},
+	"book": {
+		EN: "These members run the book's etcd, 3.3.8. It does not report its log, its keys or the steps of a request, but you can record which of its lines run.",
+		ZH: "這些成員執行的是書中的etcd 3.3.8。它不會上報日誌、鍵和請求的步驟，但你可以記錄它執行了哪些行。",
+	},
 	"record":        {EN: "Record the lines that run", ZH: "記錄執行了哪些行"},
 	"stopRecording": {EN: "Stop, and show the lines", ZH: "停止記錄並查看"},
 	"explains":      {EN: "§%s explains it", ZH: "詳見%s節"},

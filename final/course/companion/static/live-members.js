@@ -7,7 +7,7 @@ import { fit, hue, Sized } from "./draw.js";
 import { Logs, logsHeadingHeight, tickWidth } from "./logs.js";
 import { Ring } from "./ring.js";
 import { prefersStill } from "./motion.js";
-import { roleShape, say } from "./live-parts.js";
+import { isBook, roleShape, say } from "./live-parts.js";
 
 /**
  * See member in final/cmd/cluster/history.go.
@@ -82,7 +82,7 @@ export function Members({ view, index, chosen, isMoving, onChoose, onAct }) {
       >
         <${MemberRing} ...${ring} onNode=${node => onChoose(node.name)} />
       </svg>
-      <${Sized} class="logs">${drawLogs}<//>
+      ${!isBook && html`<${Sized} class="logs">${drawLogs}<//>`}
       <div class="faults">
         <p class=${hue(view.term)}><i></i>${say("committed")}<u></u>${say("replicated")}</p>
         ${members.map(drawButtons)}

@@ -8,6 +8,10 @@ import { linkTo } from "./server.js";
 
 export const { words, walks, hasSources, canRecord } = JSON.parse($("main").dataset.given);
 
+// Only the book's etcd can be recorded. It reports nothing about its insides, so the page leaves
+// out the logs, the keys and the path of a request.
+export const isBook = canRecord;
+
 // say returns the text with the given name, with each %s replaced by the next value. The texts are
 // defined by the variable liveWords in live.go.
 export const say = (name, ...values) => words[name].replace(/%s/g, () => values.shift());

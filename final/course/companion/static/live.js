@@ -11,7 +11,7 @@
 import { html, render, useEffect, useReducer } from "./vendor/preact-htm.js";
 import { $, onKey } from "./page.js";
 import { ask, poll, Refusal } from "./live-ask.js";
-import { canRecord, hasSources, messageOf, say, Walk } from "./live-parts.js";
+import { canRecord, hasSources, isBook, messageOf, say, Walk } from "./live-parts.js";
 import { Console, noRequest } from "./live-console.js";
 import { Experiments, Guide } from "./live-experiments.js";
 import { Members } from "./live-members.js";
@@ -213,7 +213,9 @@ function Live() {
     <header>
       <${Sentence} view=${view} gone=${gone} />
       ${isSite && html`<p class="quiet">${say("recorded")}</p>`}
+      ${isBook && html`<p id="book">${say("book")}</p>`}
       ${!isSite &&
+      !isBook &&
       traceID &&
       !experiment &&
       html`<button onclick=${() => showExperiments(change)}>${say("experiments")}</button>`}
@@ -259,6 +261,15 @@ function Cluster({ state, change, onAct }) {
       onStep=${by => change(latest => stepHop(latest, by))}
     />
   `;
+  const keys = html`
+    <${Keys}
+      view=${view}
+      isPast=${Boolean(at)}
+      chosen=${state}
+      made=${waterfall?.revision}
+      onChoose=${change}
+    />
+  `;
 
   return html`
     <${Members}
@@ -271,16 +282,10 @@ function Cluster({ state, change, onAct }) {
     />
     <div class="lower">
       ${!isSite && html`<${Console} state=${state} change=${change} />`}
-      ${state.traceID || state.experiment
+      ${!isBook && (state.traceID || state.experiment)
         ? path
         : html`<${Experiments} view=${view} change=${change} />`}
-      <${Keys}
-        view=${view}
-        isPast=${Boolean(at)}
-        chosen=${state}
-        made=${waterfall?.revision}
-        onChoose=${change}
-      />
+      ${!isBook && keys}
     </div>
     <${Strip}
       strip=${view.strip}
