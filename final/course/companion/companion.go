@@ -16,7 +16,7 @@
 //	read.go       renders a walk together with the code at its stops
 //	source.go     formats code as HTML
 //	etcd.go       downloads and serves the source of the real etcd
-//	versions.go   finds etcd's code for a stop, and puts the stop's notes next to its lines
+//	versions.go   finds etcd's code for a section of a walk, and puts our notes next to its lines
 //	lines.go      shows which lines of the book's etcd ran during a recorded event
 //	cues.go       adds the picture to a walk; words.go has its labels
 //	raft.go       serves the runs of Raft for chapter 2 and the playground; playground/ executes them
@@ -103,6 +103,7 @@ type companion struct {
 	rules     func() []rulePlace
 	bugs      func() (map[string]planted.Bug, error)
 	bridge    func() walk.Bridge
+	functions func() []walk.Function
 	comments  func() walk.Comments
 	etcd      etcdSource
 	played    sync.Map // caches the playground.Run of each demo that a walk refers to, by the demo's name
@@ -121,6 +122,7 @@ func New(o Options) http.Handler {
 		rules:     sync.OnceValue(func() []rulePlace { return findRules(o.Project) }),
 		bugs:      sync.OnceValues(func() (map[string]planted.Bug, error) { return planted.ByID(o.Project) }),
 		bridge:    sync.OnceValue(func() walk.Bridge { return readBridge(o.Project) }),
+		functions: sync.OnceValue(func() []walk.Function { return readFunctions(o.Project) }),
 		comments:  sync.OnceValue(func() walk.Comments { return walk.ReadComments(o.Project) }),
 		etcd:      etcdSource{project: o.Project},
 	}

@@ -124,6 +124,7 @@ func (c *companion) etcdFile(p *page) {
 	}
 	whole := newEtcdCode(p, name, strings.TrimSuffix(string(text), "\n"), 1)
 	whole.addNotes(c.fieldNotes(p))
+	whole.addNotes(c.functionNotes(p))
 	c.linkToWalks(p, &whole)
 	p.Content = whole
 	p.render(http.StatusOK, "source")
@@ -146,6 +147,9 @@ func newEtcdCode(p *page, name, source string, first int) code {
 func (c *companion) linkToWalks(p *page, whole *code) {
 	for _, w := range p.book.walks {
 		book, today := c.bridge().Of(w).Places()
+		for _, f := range w.Functions(c.functions()) {
+			book = append(book, f.Place)
+		}
 		for _, place := range append(book, today...) {
 			line := whole.lineAt(place)
 			to := link{Text: w.ID, URL: p.Link(w.File())}

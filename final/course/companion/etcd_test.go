@@ -4,9 +4,11 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
+	"testing/fstest"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -92,15 +94,66 @@ func TestAnotherSiteCannotStartTheDownload(t *testing.T) {
 	assert.Equal(t, http.StatusForbidden, response.Code)
 }
 
-// Only the first two links lead to a line of etcd's source, so only they become notes. A note has the text of its
-// link and, if the link is in a numbered list, the number of that item as its step.
+// A link to a line of etcd's source becomes a note. The note has the link's title, or else its text if the link is in
+// a numbered step. Any other link to a line only highlights it.
 func TestLinksBecomeNotes(t *testing.T) {
 	const file = "https://github.com/etcd-io/etcd/blob/v3.3.8/raft/log.go"
-	notes := linkNotes("1. It looks, and then\n   [reads `ents[0]`](" + file + "#L7).\n\n" +
-		"It [stops](" + file + "#L9), in [this file](" + file + "), as [documented](https://etcd.io#L1).")
+	prose := "1. It looks, and then\n   [reads `ents[0]`](" + file + "#L7).\n" +
+		"2. It [panics](" + file + `#L8 "An entry is lost.").` + "\n\n" +
+		"It [stops](" + file + "#L9) and [exits](" + file + "#L10\n\"`a[0]` is gone.\"), " +
+		"in [this file](" + file + "), as [documented](https://etcd.io#L1)."
 
-	require.Len(t, notes, 2)
-	assert.Equal(t, []any{"1", 7, "reads ents[0]\n"},
-		[]any{notes[0].Step, notes[0].Line, textOf(string(notes[0].HTML))})
-	assert.Equal(t, []any{"", 9}, []any{notes[1].Step, notes[1].Line})
+	var got []string
+	for _, n := range linkNotes(prose) {
+		got = append(got, fmt.Sprintf("%d|%s|%s", n.Line, n.Step, strings.TrimSpace(textOf(string(n.HTML)))))
+	}
+	assert.Equal(t, []string{"7|1|reads ents[0]", "8|2|An entry is lost.", "9||", "10||a[0] is gone."}, got)
+}
+
+// A long function is folded, but not where a phase begins or where the text links to it, even if the link has no
+// note and leads into a long comment.
+func TestFoldingKeepsLinkedLinesAndPhases(t *testing.T) {
+	calls := strings.Repeat("\tg()\n", 30)
+	source := "package p\nfunc f() {\n" + calls + strings.Repeat("\t// A comment.\n", 10) + calls + "}\n"
+	files := fstest.MapFS{walk.BookTag + "/a.go": {Data: []byte(source)}}
+	at := func(line int) walk.Place { return walk.Place{Tag: walk.BookTag, Path: "a.go", Line: line} }
+	f := walk.Function{Note: walk.Note{Place: at(2)}, Phases: []walk.Note{{Place: at(60)}}}
+	c := &companion{
+		bridge:    func() walk.Bridge { return nil },
+		functions: func() []walk.Function { return []walk.Function{f} },
+	}
+
+	listing := c.versionsOf(&page{book: &book{}}, files, nil, []note{{Place: at(34)}}).Book[0]
+	for line, isShown := range map[int]bool{2: true, 20: false, 34: true, 50: false, 60: true} {
+		assert.Equal(t, isShown, listing.lineAt(at(line)).Shown, "line %d", line)
+	}
+}
+
+// The note on a function, and that on each of its phases, is directly above its line, both in the walk that lists the
+// function and in the whole file.
+func TestEveryNoteOnAFunctionIsNextToItsCode(t *testing.T) {
+	pages := pagesWithEtcd(t)
+	walks, err := walk.Read(thisProject(), lang.English)
+	require.NoError(t, err)
+	functions := readFunctions(thisProject())
+	require.NotEmpty(t, functions)
+
+	files := map[string]string{}
+	for _, w := range walks {
+		list := within(visit(pages, "/en/"+w.File()).Body.String(), `section id="functions"`)
+		for _, f := range w.Functions(functions) {
+			if files[f.Path] == "" {
+				files[f.Path] = visit(pages, "/en/etcd/"+f.File()).Body.String()
+			}
+			for _, n := range append([]walk.Note{f.Note}, f.Phases...) {
+				html := string(markdown(n.Text.EN)) + "</aside>"
+				isAbove := func(page, attribute string) bool {
+					line := regexp.QuoteMeta(html) + `(<aside.*\n</aside>)?<div ` + attribute + fmt.Sprint(n.Line, `"`)
+					return regexp.MustCompile(line).MatchString(page)
+				}
+				assert.True(t, isAbove(list, `data-n="`), "%s in %s", n.URL(), w.File())
+				assert.True(t, isAbove(files[f.Path], `id="L`), n.URL())
+			}
+		}
+	}
 }

@@ -24,6 +24,9 @@ type book struct {
 
 	fieldsOnce sync.Once
 	fields     []note // the notes on the fields of etcd's structs
+
+	functionsOnce sync.Once
+	functions     []note // the notes on etcd's functions and their phases
 }
 
 // readBridge returns the rows of the bridge that can be read. Some are out of date in a lab's workspace.
@@ -33,6 +36,15 @@ func readBridge(project fs.FS) walk.Bridge {
 	}
 	bridge, _ := walk.ReadBridge(project)
 	return bridge
+}
+
+// readFunctions returns the notes on etcd's functions that can be read.
+func readFunctions(project fs.FS) []walk.Function {
+	if project == nil {
+		return nil
+	}
+	functions, _ := walk.ReadFunctions(project) // go generate reports the mistakes
+	return functions
 }
 
 func readBook(project fs.FS, l lang.Language) *book {
@@ -93,8 +105,11 @@ var fixedIDs = map[walk.Kind]string{
 	walk.Think:       "think",
 }
 
-// fieldsID is the HTML ID of the section that explains the fields of etcd's structs.
-const fieldsID = "fields"
+// These are the HTML IDs of the sections that explain the fields of etcd's structs, and etcd's functions.
+const (
+	fieldsID    = "fields"
+	functionsID = "functions"
+)
 
 // stopID returns the HTML ID of a walk's nth stop, counting from 1. A stop is a section about one declaration.
 func stopID(n int) string { return fmt.Sprint("stop", n) }
@@ -195,6 +210,9 @@ func (c *companion) part(p *page, w, english walk.Walk, i int, chunk walk.Text) 
 		result = part{ID: fixedIDs[walk.Intro]}
 	case s.Line != chunk.Line && s.Kind == walk.TryIt: // the generated tables of fields
 		result = part{ID: fieldsID, Heading: heading}
+	case s.Line != chunk.Line && !w.IsLesson(): // the generated list of functions, which only a code host folds
+		result = part{ID: functionsID, Heading: heading}
+		body = strings.Replace(body, "<details>", "<details open>", 1)
 	case s.Line != chunk.Line: // the whole section is generated
 		result = part{ID: anchor(heading), Heading: heading}
 	case s.Kind == walk.InLesson:

@@ -1,6 +1,7 @@
 package companion
 
 import (
+	"cmp"
 	"fmt"
 	"html/template"
 	"io/fs"
@@ -20,18 +21,23 @@ type versions struct {
 // A note is a remark of ours that is shown next to a line of etcd's code.
 type note struct {
 	walk.Place
-	Step string // the number of the step in the walk's text, if the note comes from a numbered list
-	HTML template.HTML
+	Step string        // the number of the step in the walk's text, if the note comes from a numbered list
+	HTML template.HTML // empty if the line is only highlighted
+
+	// Above is true if the note introduces the code that begins at its line, and false if it explains that one line.
+	Above bool
 }
 
 var (
-	markdownLink = regexp.MustCompile(`\[((?:[^][]|\[[^][]*\])+)\]\((https://[^)]+)\)`)
+	// markdownLink captures the text, the URL and the optional title of a link to another site.
+	markdownLink = regexp.MustCompile(`\[((?:[^][]|\[[^][]*\])+)\]\((https://[^\s)]+)\s*"?([^"()]*)"?\)`)
 
 	// openStep matches text that ends within an item of a numbered list, and captures the item's number.
 	openStep = regexp.MustCompile(`(?m)^(\d+)\. .*(?:\n +.*)*\z`)
 )
 
-// linkNotes returns a note for each link in prose that leads to a line of etcd. The note is the text of the link.
+// linkNotes returns a note for each link in prose that leads to a line of etcd. The note is the link's title.
+// Without a title, it is the link's text in a numbered step, and empty anywhere else.
 func linkNotes(prose string) (notes []note) {
 	for _, at := range markdownLink.FindAllStringSubmatchIndex(prose, -1) {
 		place, ok := walk.PlaceAt(prose[at[4]:at[5]])
@@ -39,10 +45,13 @@ func linkNotes(prose string) (notes []note) {
 			continue
 		}
 
-		n := note{Place: place, HTML: markdown(prose[at[2]:at[3]])}
+		n := note{Place: place}
+		text, title := prose[at[2]:at[3]], prose[at[6]:at[7]]
 		if m := openStep.FindStringSubmatch(prose[:at[0]]); m != nil {
 			n.Step = m[1]
+			title = cmp.Or(title, text)
 		}
+		n.HTML = markdown(title)
 		notes = append(notes, n)
 	}
 	return notes
@@ -65,17 +74,36 @@ func (c *companion) fieldNotes(p *page) []note {
 	return p.book.fields
 }
 
+// functionNotes returns the notes on all functions, and on their phases.
+func (c *companion) functionNotes(p *page) []note {
+	p.book.functionsOnce.Do(func() {
+		for _, f := range c.functions() {
+			for _, n := range append([]walk.Note{f.Note}, f.Phases...) {
+				rendered := note{Place: n.Place, HTML: markdown(n.Text.In(p.In)), Above: true}
+				p.book.functions = append(p.book.functions, rendered)
+			}
+		}
+	})
+	return p.book.functions
+}
+
 // addVersions adds etcd's code to the sections of a walk. A stop shows the declarations that the bridge lists for
-// it, and any others into which its text links.
+// it, and any others into which its text links. The list of functions shows each of them in full.
 func (c *companion) addVersions(p *page, r *reading, files fs.FS) {
-	var structs []walk.Place
+	var structs, functions []walk.Place
 	for _, rows := range c.bridge().Structs(r.Walk) {
 		structs = append(structs, rows[0].Book[0])
+	}
+	for _, f := range r.Functions(c.functions()) {
+		functions = append(functions, f.Place)
 	}
 
 	for i, part := range r.Parts {
 		if part.ID == fieldsID {
 			r.Parts[i].Versions = c.versionsOf(p, files, structs, nil)
+		}
+		if part.ID == functionsID {
+			r.Parts[i].Versions = c.versionsOf(p, files, functions, nil)
 		}
 		if part.Number > 0 {
 			stop := r.Stops[part.Number-1]
@@ -105,8 +133,9 @@ func (c *companion) versionsOf(p *page, files fs.FS, places []walk.Place, notes 
 		listing := newEtcdCode(p, d.File, d.Source, d.FirstLine)
 		listing.URL += fmt.Sprint("#L", d.Line)
 		listing.addNotes(c.fieldNotes(p))
-		if noted := listing.addNotes(notes); len(noted) > 0 && isLongFunction(d) {
-			listing.fold(d.SelectAround(noted))
+		phases := listing.addNotes(c.functionNotes(p))
+		if linked := listing.addNotes(notes); len(linked) > 0 && isLongFunction(d) {
+			listing.fold(d.SelectAround(append(linked, phases...)))
 		}
 		if place.Tag == walk.BookTag {
 			v.Book = append(v.Book, listing)

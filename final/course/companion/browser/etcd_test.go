@@ -64,6 +64,23 @@ func TestAStopHasThreeVersions(t *testing.T) {
 	b.waitFor(`$$("#fields .remark").some(note => note.checkVisibility() && note.textContent.includes("MsgSnap"))`)
 }
 
+// An entry in a walk's list of functions opens its code, with its note above it. The list has no cue, so the code
+// takes the place of the picture.
+func TestTheListOfFunctionsOpensTheirCode(t *testing.T) {
+	b := newTab(t, pagesWithEtcd(t))
+	b.resize(1280, 720)
+	b.open(raftNodeWalk)
+	b.click(`.walk > header [href="#functions"]`)
+	b.click("#functions ol > li:last-child > a")
+	b.waitFor(`$("#functions ol > li:last-child > a").hash === "#L" + $("div.pointed").dataset.n`)
+	b.waitFor(`(box => box.top > 80 && box.bottom < innerHeight)($(".summary:has(+ .pointed)").getBoundingClientRect())`)
+	assert.Equal(t, "hidden", eval[string](b, `getComputedStyle($("#pane")).visibility`))
+	assert.Empty(t, b.findings())
+
+	eval[any](b, `$$("details").forEach(details => details.open = true)`)
+	assert.Zero(t, eval[int](b, `$$("table").filter(table => table.scrollWidth > table.clientWidth).length`))
+}
+
 // The live page can record which lines of the book's etcd run. The test records one put, and follows the link from
 // the list of functions to the source, in which only the lines that ran must be marked.
 func TestARecordingOnTheBooksEtcd(t *testing.T) {
@@ -73,6 +90,8 @@ func TestARecordingOnTheBooksEtcd(t *testing.T) {
 	b.open("/en/live")
 	b.click("#record")
 	b.waitFor(`$("#record.primary")`)
+	assert.Contains(t, b.text("#book"), "3.3.8")
+	assert.False(t, eval[bool](b, `!!$(".logs, .keyspace")`), "the panels that would stay empty")
 	b.click(".console form button")
 	b.waitFor(`$("[data-line=output]")`)
 	b.click("#record")

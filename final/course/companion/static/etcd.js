@@ -88,12 +88,14 @@ function point(link) {
   line.classList.add("pointed");
 
   const box = line.closest(".listings");
-  const top = line.getBoundingClientRect().top - box.getBoundingClientRect().top;
+  const start = line.previousElementSibling?.closest(".summary") ?? line;
+  const top = start.getBoundingClientRect().top - box.getBoundingClientRect().top;
   const isInView = box.clientHeight / 10 < top && top < box.clientHeight / 2;
   if (!isInView) box.scrollTo({ top: box.scrollTop + top - box.clientHeight / 3 });
 }
 
 for (const [link, line] of lines) {
+  line.classList.add("cited");
   link.onfocus = link.onpointerenter = () => point(link);
   link.onclick = event => {
     if (event.ctrlKey || event.metaKey) return; // The reader wants the whole file in a new tab.
@@ -101,7 +103,8 @@ for (const [link, line] of lines) {
     link.closest("section").dispatchEvent(new CustomEvent("visit", { bubbles: true }));
     show(line.closest(".versions"), line.closest("[data-version]").dataset.version);
     point(link);
-    line.scrollIntoView({ block: "center" });
+    // An entry in the list of functions is about the lines that follow, so leave room for them.
+    line.scrollIntoView({ block: link.closest("#functions") ? "start" : "center" });
   };
 }
 
@@ -109,7 +112,8 @@ for (const [link, line] of lines) {
 // The reader is assumed to be looking at the y coordinate readingLine, so the last link above it is
 // chosen, or else the section's first link. read.js calls followReader as the reader scrolls.
 export function followReader(section, readingLine) {
-  const links = [...lines.keys()].filter(link => section.contains(link));
+  const isReadable = link => section.contains(link) && !link.closest("details:not([open])");
+  const links = [...lines.keys()].filter(isReadable);
   point(links.findLast(link => link.getBoundingClientRect().top <= readingLine) ?? links[0]);
 }
 
