@@ -17,6 +17,7 @@
 //	source.go     formats code as HTML
 //	etcd.go       downloads and serves the source of the real etcd
 //	versions.go   finds etcd's code for a section of a walk, and puts our notes next to its lines
+//	names.go      looks up the name that a reader has clicked in the book's etcd
 //	lines.go      shows which lines of the book's etcd ran during a recorded event
 //	cues.go       adds the picture to a walk; words.go has its labels
 //	raft.go       serves the runs of Raft for chapter 2 and the playground; playground/ executes them
@@ -106,6 +107,7 @@ type companion struct {
 	functions func() []walk.Function
 	comments  func() walk.Comments
 	etcd      etcdSource
+	etcdNames etcdNames
 	played    sync.Map // caches the playground.Run of each demo that a walk refers to, by the demo's name
 
 	compiling sync.Mutex // held while a simulator is being compiled
@@ -148,6 +150,7 @@ func (c *companion) newMux() *http.ServeMux {
 	}
 	if c.ShowEtcd {
 		mux.HandleFunc("POST /download", c.serveDownload)
+		mux.HandleFunc("POST /index", c.serveIndexing)
 	}
 
 	for pattern, serve := range c.pageRoutes() {
@@ -192,6 +195,7 @@ func (c *companion) pageRoutes() map[string]func(*page) {
 		routes["etcd/{path...}"] = c.etcdFile
 		routes["lines/{event}"] = c.functionsThatRan
 		routes["lines.json"] = c.serveLines
+		routes["name"] = c.lookUpName
 	}
 	if c.Drill != nil {
 		routes["live"] = c.drill

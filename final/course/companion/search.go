@@ -16,7 +16,7 @@ import (
 
 // An entry is one item in the search index. static/ranking.js decides which entries match a query best.
 type entry struct {
-	Kind  string `json:"kind"` // "page", "question", "section", "answer", "term", "lab" or "name"
+	Kind  string `json:"kind"` // "page", "question", "section", "answer", "term", "lab", "name" or "function"
 	Title string `json:"title"`
 	Where string `json:"where"` // the context that is shown with the title, such as the walk or the file
 	URL   string `json:"url"`
@@ -56,7 +56,7 @@ func (c *companion) entries(p *page) []entry {
 		return nil
 	}
 	return slices.Concat(walkEntries(p), c.answers(p), c.glossary(p), c.labEntries(p), gameEntries(p), c.names(p),
-		c.structEntries(p))
+		c.structEntries(p), c.functionEntries(p))
 }
 
 // walkEntries returns an entry for each lesson and walk, and for each of their opening questions and sections.
@@ -214,6 +214,22 @@ func (c *companion) structEntries(p *page) (entries []entry) {
 				e.Text += plain(fields) + " "
 			}
 			entries = append(entries, e)
+		}
+	}
+	return entries
+}
+
+// functionEntries returns a search entry for each function of the book's etcd that has a note. The entry leads to the
+// function's code, or to the list in its walk if the pages do not show etcd's source.
+func (c *companion) functionEntries(p *page) (entries []entry) {
+	for _, w := range p.book.walks {
+		for _, f := range w.Functions(c.functions()) {
+			url := w.File() + "#" + functionsID
+			if c.ShowEtcd {
+				url = fmt.Sprintf("etcd/%s#L%d", f.File(), f.Line)
+			}
+			where := "etcd 3.3 · " + f.Path + " — " + plain(f.Text.In(p.In))
+			entries = append(entries, entry{Kind: "function", Title: f.Symbol, Where: where, URL: p.Link(url)})
 		}
 	}
 	return entries

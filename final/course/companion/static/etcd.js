@@ -5,6 +5,7 @@
 
 import { $, $$, recall, remember } from "./page.js";
 import { setUpRecordings } from "./etcd-lines.js";
+import { setUpNames } from "./etcd-names.js";
 import { awaitWork } from "./server.js";
 
 // ---------- The download ----------
@@ -124,3 +125,4 @@ for (const checkbox of $$(".versions .unfold input")) {
 }
 
 setUpRecordings();
+setUpNames();

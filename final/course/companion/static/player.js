@@ -159,7 +159,7 @@ function currentSearch() {
 
 function writeAddress() {
   if (currentSearch() === (location.search || "?")) return;
-  history.replaceState(null, "", currentSearch() + location.hash);
+  history.replaceState(history.state, "", currentSearch() + location.hash);
 }
 
 let addressTimer;

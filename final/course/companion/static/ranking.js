@@ -9,7 +9,16 @@
 import MiniSearch from "./vendor/minisearch.js";
 
 const fieldWeights = { title: 2, package: 1.5, text: 1 };
-const kindWeights = { page: 1.5, question: 1, section: 1, answer: 2, term: 1, lab: 1, name: 1 };
+const kindWeights = {
+  page: 1.5,
+  question: 1,
+  section: 1,
+  answer: 2,
+  term: 1,
+  lab: 1,
+  name: 1,
+  function: 0.5,
+};
 
 // These are the parameters of BM25, the scoring formula. A higher k lets repetitions count for
 // more, b is the penalty for a long text, and d is a bonus for any match at all. Compared with
@@ -124,8 +133,16 @@ function representative(matches) {
   return top?.terms.length >= best.terms.length ? top : best;
 }
 
+// namesFunction reports whether a query is the name of the entry's function, with or without its
+// receiver. A plain word such as "compact" does not count, because it is more likely to be a topic.
+function namesFunction(query, { kind, title }) {
+  const name = query.trim();
+  const looksLikeCode = /[a-z][A-Z]|\./.test(name);
+  return kind === "function" && looksLikeCode && `.${title}`.endsWith(`.${name}`);
+}
+
 // search returns the terms that it looked for, and the matching entries with the best one first.
-// A lesson or a walk appears only once.
+// A lesson or a walk appears only once. A function of etcd that the query names always comes first.
 export function search(index, query) {
   const terms = tokenize(query, word => correct(index, word));
   const matches = index.search(
@@ -140,7 +157,8 @@ export function search(index, query) {
   const results = [...Map.groupBy(matches, match => resultOf(match.entry)).values()].map(group => ({
     entry: representative(group).entry,
     score: group.reduce((sum, match, i) => sum + match.score * decay ** i, 0),
+    isNamed: namesFunction(query, group[0].entry),
   }));
-  results.sort((a, b) => b.score - a.score);
+  results.sort((a, b) => Number(b.isNamed) - Number(a.isNamed) || b.score - a.score);
   return { terms, entries: results.map(result => result.entry) };
 }

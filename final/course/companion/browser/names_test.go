@@ -1,0 +1,78 @@
+package browser
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
+	"github.com/stretchr/testify/assert"
+)
+
+// clickName clicks the first occurrence of a name on the line of code that matches a selector.
+func (b *tab) clickName(line, name string) {
+	b.t.Helper()
+	b.waitFor(`$(%q)?.checkVisibility()`, line)
+	at := eval[[2]float64](b, fmt.Sprintf(`(line => {
+		line.scrollIntoView({block: "center", behavior: "instant"});
+		line.dispatchEvent(new Event("pointerover", {bubbles: true}));
+		const box = [...line.querySelectorAll("var")].find(name => name.textContent === %q).getClientRects()[0];
+		return [box.x + box.width / 2, box.y + box.height / 2];
+	})($(%q))`, name, line))
+	run(b, chromedp.MouseClickXY(at[0], at[1]))
+}
+
+// goBackTo presses the Back button, and waits until the given line is outlined and in view.
+func (b *tab) goBackTo(line string) {
+	b.t.Helper()
+	eval[any](b, `setTimeout(() => history.back())`)
+	b.waitFor(`(line => {
+		const box = line?.getBoundingClientRect();
+		return box && line.contains(document.elementFromPoint(box.x + 60, box.y + box.height / 2));
+	})($(%q))`, line+".origin")
+}
+
+// The reader follows a call from a stop to an interface, from there to its implementation, and then to a field. The
+// Back button must return to each line on which a name was clicked.
+func TestANameLeadsToItsDeclarationAndBack(t *testing.T) {
+	const callOfAdvance = `#stop2 [data-version=book] [data-n="295"]`
+	b := newTab(t, pagesWithEtcd(t))
+	b.resize(1280, 720)
+	b.open(raftNodeWalk + "#stop2")
+	assert.NotContains(t, eval[string](b, `performance.getEntries().map(e => e.name).join()`), "/index")
+
+	b.clickName(callOfAdvance, "Advance")
+	b.waitFor(`$("#lookup progress").checkVisibility()`)
+	b.waitFor(`location.pathname.endsWith("/raft/node.go") && $("#uses")?.checkVisibility()`)
+	assert.Contains(t, b.text(":target"), "Advance")
+	assert.Contains(t, b.text("#uses"), "raftNode.start etcdserver/raft.go:295")
+	assert.Empty(t, b.findings()) // findings lists the accessibility problems of the page.
+	assert.Zero(t, b.overflow())
+
+	b.click("#implementations a")
+	b.waitFor(`$("#declaration")?.textContent.startsWith("node.Advance")`)
+	inAdvance := fmt.Sprint("#L", eval[int](b, `Number(location.hash.slice(2))`)+2)
+	b.clickName(inAdvance, "advancec")
+	b.waitFor(`$("#declaration")?.textContent.startsWith("node ") && $(":target + .remark")`)
+
+	b.goBackTo(inAdvance)
+	eval[any](b, `setTimeout(() => history.back())`)
+	b.waitFor(`$("#implementations")`)
+	b.goBackTo(callOfAdvance)
+	assert.Regexp(t, "^"+raftNodeWalk+".*#stop2$", b.address())
+
+	// The mutex is not etcd's, so the page stays, and offers the methods that have the same name.
+	b.open("/en/etcd/v3.3.8/raft/storage.go")
+	b.clickName("#L101", "Lock")
+	assert.Contains(t, b.text("#candidates"), "ReadTx")
+}
+
+// The name of one of etcd's functions must find that function first, ahead of the walks that mention it.
+func TestSearchFindsEtcdsFunctionFirst(t *testing.T) {
+	b := newTab(t, pagesWithEtcd(t))
+	b.open("/en/contents")
+	b.press("/applyTxn")
+	b.waitFor(`$("#finder li")?.textContent.startsWith("applierV3backend.applyTxn")`)
+	b.press(kb.Enter)
+	b.waitFor(`location.pathname.endsWith("v3.3.8/etcdserver/apply.go") && $("#L502:target")`)
+}
