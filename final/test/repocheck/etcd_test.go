@@ -139,6 +139,8 @@ func TestTheCopyCheckCanFail(t *testing.T) {
 	assert.NotEmpty(t, known.find("b.md", strings.Replace(strings.ToUpper(sentence), " ", ",\n", 3)))
 	assert.NotEmpty(t, known.find("b.md", "Look:\n\n```go\n"+code+"```"))
 	assert.NotEmpty(t, known.find("b.go", strings.ReplaceAll(code, "\n", " // why\n")))
+	assert.NotEmpty(t, known.find("functions.tsv", "3.1\ta.go:f:2\t"+sentence+"\t中文\n"))
+	assert.NotEmpty(t, known.find("b.md", `[a link](https://etcd.io/a.go#L2 "`+sentence+`")`))
 	assert.Empty(t, known.find("b.md", strings.TrimSuffix(sentence, "twelve")))
 	assert.Empty(t, known.find("b.go", "var message = `"+sentence+"`"), "an error message is a fact")
 	assert.Empty(t, known.find("b.pb.go", code))

@@ -13,12 +13,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/final/course/walk"
 )
 
 var (
 	link        = regexp.MustCompile(`\]\(([^):#]*)(?:#([^)]+))?\)`) // to a file of the repository
-	linkTarget  = regexp.MustCompile(`\]\([^)]*\)`)
+	linkTarget  = regexp.MustCompile(`\]\([^)"]*("[^)]*)?\)`)        // captures the title
 	notInAnchor = regexp.MustCompile(`[^\p{L}\p{N} _-]`)
 )
 
@@ -83,13 +82,13 @@ var ownName = strings.NewReplacer("简体", "")
 // Simplified Chinese is generated from Traditional Chinese with conversion tables. No file that can contain
 // Chinese text for the reader may have a character or an ambiguous word that those tables do not cover.
 func TestAllTextsCanBeSimplified(t *testing.T) {
-	names := glob(t, append(chineseDocuments, walk.BridgeFile, walk.CommentsFile, "labs/*/*.json",
-		"labs/[0-9]*/*_test.go", "ch*/demo/*/testdata/*.txt", "final/course/companion/pages/*")...)
+	names := glob(t, append(chineseDocuments,
+		"labs/*/*.json", "labs/[0-9]*/*_test.go", "ch*/demo/*/testdata/*.txt", "final/course/companion/pages/*")...)
 	require.NoError(t, fs.WalkDir(os.DirFS("."), ".", func(name string, _ fs.DirEntry, err error) error {
 		if name == ".cache" { // a release leaves the source of other modules there
 			return fs.SkipDir
 		}
-		if path.Ext(name) == ".go" && !strings.HasSuffix(name, "_test.go") {
+		if path.Ext(name) == ".tsv" || path.Ext(name) == ".go" && !strings.HasSuffix(name, "_test.go") {
 			names = append(names, name)
 		}
 		return err
@@ -106,7 +105,7 @@ func TestAllTextsCanBeSimplified(t *testing.T) {
 
 func TestChineseDocumentsHaveFullWidthPunctuation(t *testing.T) {
 	for _, name := range glob(t, chineseDocuments...) {
-		prose := linkTarget.ReplaceAllString(withoutCode(readFile(t, name)), "]")
+		prose := linkTarget.ReplaceAllString(withoutCode(readFile(t, name)), "]$1")
 		prose = strings.ReplaceAll(prose, "()", "") // the book has the title run()方法
 		if found := halfWidth.FindAllString(prose, -1); found != nil {
 			t.Errorf("%s: half-width punctuation: %q", name, found)

@@ -33,8 +33,9 @@ import (
 //   - Programs that are run exist, and so do planted bugs.
 //   - Text between backticks is a file, a folder or a command, or it occurs in the chapter's files, in the file of
 //     a stop, or in the output that the page shows. It may also be a name from etcd that is listed in
-//     walk.BridgeFile or book/elsewhere.txt.
-//   - A lesson may also use the names of other chapters. The text of a link to another site is not checked.
+//     walk.BridgeFile, book/functions.tsv or book/elsewhere.txt.
+//   - A lesson may also use the names of other chapters. A link to another site is not checked, and neither are
+//     the generated parts of a page.
 //   - A walk has something to try, up to 8 stops, and a question to think about.
 func TestWalksNameWhatExists(t *testing.T) {
 	top := os.DirFS(".")
@@ -76,6 +77,11 @@ func TestEverySectionHasAWalk(t *testing.T) {
 		}
 	}
 	require.Len(t, sections, 65, "the sections of the book")
+	for section := range sections {
+		heading := `(?m)^- \[?` + regexp.QuoteMeta(section[:3]) + " " // such as 3.1 for the section 3.1.4
+		assert.Regexp(t, heading, readFile(t, "ch01-intro/BOOK.md"))
+		assert.Regexp(t, heading, readFile(t, "ch01-intro/BOOK.zh-TW.md"))
+	}
 	for _, file := range glob(t, "ch*/book/zh-*/*.*") {
 		assert.FileExists(t, path.Join(file, "../../en", path.Base(file)), "%s is left over: delete it", file)
 	}
@@ -160,7 +166,8 @@ func misnamedInWalk(top fs.FS, known string, w walk.Walk) (lines []string) {
 	return lines
 }
 
-var outsideLink = regexp.MustCompile(`\[[^][\n]*\]\(https://[^)]*\)`)
+// outsideLink matches a link to another site. If its text has brackets or a line break, only its URL and title match.
+var outsideLink = regexp.MustCompile(`(\[[^][\n]*)?\]\(https://[^)]*\)`)
 
 const goRun = "go run "
 
@@ -180,7 +187,7 @@ func isShown(top fs.FS, id string) bool {
 
 // A walk is a guided reading of the code. The check must report a program or a name that a walk mentions but that
 // does not exist. Each case makes one replacement in a correct walk, and gives a part of the expected report. The
-// first three cases leave the walk correct, so they expect no report.
+// first five cases leave the walk correct, so they expect no report.
 //
 // `Gone` occurs only in another walk, which does not count. The planted (deliberate) bug "silent" exists, but has
 // no command that shows it.
@@ -203,6 +210,8 @@ func TestTheWalkCheckCanFail(t *testing.T) {
 		{"", "", ""},
 		{"`grows`", "`book/`, `go run\n./ch02-x -a`", ""},
 		{"`grows`", "[`Gone`](https://etcd.io)", ""},
+		{"`grows`", "[a[0]](https://etcd.io \"`Gone` is a title.\")", ""},
+		{"Text,", "<!-- generated -->\n`Gone`\n<!-- end -->", ""},
 		{"./ch02-x", "./ch02-y", "2.2.md:8: no program for go run ./ch02-y"},
 		{"`Cut`", "`go run ./ch02-y`", "2.2.md:3: `go run ./ch02-y` is neither"},
 		{"`grows`", "`Gone`", "2.2.md:20: `Gone` is neither"},
