@@ -168,7 +168,8 @@ func parse(fs *flag.FlagSet, args []string, port int, out io.Writer) (o options,
 	}
 
 	if fs.NArg() > 0 {
-		return o, fmt.Errorf("%q is not a flag; write storm or drill NAME before the flags, or %s", fs.Arg(0), releaseHint)
+		return o, fmt.Errorf("%q is not a flag; write storm or drill NAME before the flags, or %s",
+			fs.Arg(0), releaseHint)
 	}
 	if versionNumber.MatchString(useForAll) {
 		return o, fmt.Errorf("-use %s: want a program, not a version; %s", useForAll, releaseHint)

@@ -182,7 +182,8 @@ func (r *bridgeReader) rows(columns int) iter.Seq[[]string] {
 			r.line = i + 2
 			cells := strings.Split(line, "\t")
 			if len(cells) != columns || (cells[columns-2] == "") != (cells[columns-1] == "") {
-				r.add(r.line, "a row has %d cells, with tabs between them, and a note in both languages or in none", columns)
+				r.add(r.line, "a row has %d cells, with tabs between them, and a note in both languages or in none",
+					columns)
 			} else if !yield(cells) {
 				return
 			}
