@@ -89,15 +89,13 @@ func (r *lineRecorder) stop(ctx context.Context) error {
 	}
 	r.isRecording.Store(false)
 
-	leader, _ := leaderOf(connected(statuses(ctx, r.cluster)))
 	var all []upstream.Recording
 	for _, m := range members {
 		lines, err := savedLines(ctx, m)
 		if err != nil {
 			return err
 		}
-		leads := m.Name == leader
-		all = append(all, upstream.Recording{Event: upstream.OwnEvent, Member: m.Name, Leads: leads, Lines: lines})
+		all = append(all, upstream.Recording{Event: upstream.OwnEvent, Member: m.Name, Lines: lines})
 	}
 	r.latest = all
 	return nil

@@ -8,6 +8,7 @@ import (
 	"iter"
 	"net/http"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -37,8 +38,21 @@ func startBookCluster(t *testing.T, flags ...string) bookCluster {
 	require.NoError(t, err)
 	t.Cleanup(clean)
 	t.Cleanup(cluster.Close)
-	require.NoError(t, cluster.Healthy(t.Context()))
-	return bookCluster{&controller{cluster: cluster, past: new(history), lines: &lineRecorder{cluster: cluster}}, t}
+
+	c := bookCluster{&controller{cluster: cluster, past: new(history), lines: &lineRecorder{cluster: cluster}}, t}
+	for _, m := range cluster.Members() {
+		c.awaitCommit(m, 1)
+	}
+	return c
+}
+
+// awaitCommit waits until a member serves clients, and knows that the entry at index is committed. A health check
+// would send a request through Raft, which would show up in the recording.
+func (c bookCluster) awaitCommit(m *localcluster.Member, index uint64) {
+	require.Eventually(c.t, func() bool {
+		status, err := m.Status(c.t.Context())
+		return err == nil && status.Commit >= index
+	}, time.Minute, watchPoll)
 }
 
 // majority waits for a leader, and returns it followed by its followers.
@@ -54,6 +68,10 @@ func (c bookCluster) majority() (members []*localcluster.Member) {
 func (c bookCluster) record(event func()) map[string]upstream.Lines {
 	require.NoError(c.t, c.lines.start(c.t.Context()))
 	event()
+	return c.stopRecording()
+}
+
+func (c bookCluster) stopRecording() map[string]upstream.Lines {
 	require.NoError(c.t, c.lines.stop(c.t.Context()))
 
 	lines := map[string]upstream.Lines{}
@@ -95,8 +113,11 @@ func TestARecordingKeepsTheLinesOfAKilledMember(t *testing.T) {
 	lines := c.record(func() {
 		put := command{line: "put a 1", member: leader.Name, traced: true}
 		require.NoError(t, c.run(t.Context(), put, func(reply) {}))
+		statuses(t.Context(), c.cluster)
 		c.do("kill", leader)
 	})
+	assert.Equal(t, []string{upstream.Leader}, upstream.Recording{Lines: lines[leader.Name]}.Roles())
+	assert.Empty(t, lines[leader.Name]["raft/status.go"], "polling must be left out")
 	assert.True(t, lines[leader.Name].Has(handlers, putHandler))
 	assert.False(t, lines[leader.Name].Has(handlers, deleteHandler))
 	// The console must not send a get of its own, which would add unrelated lines to the recording.
@@ -183,6 +204,14 @@ func recordAllEvents(t *testing.T) (recordings []upstream.Recording) {
 	c := startBookCluster(t, "--snapshot-count=1000")
 	members := c.majority()
 	leader, follower := members[0], members[1]
+
+	// The counters have been running since the members started, so they already hold the first recording.
+	c.lines.isRecording.Store(true)
+	sinceStart := c.stopRecording()
+	bootstrap := []upstream.Recording{
+		{Event: "bootstrap", Lines: sinceStart[leader.Name]},
+		{Event: "bootstrap", Lines: sinceStart[follower.Name]},
+	}
 	client := c.connect(leader)
 
 	// save records an event, and keeps the lines of the members that are leader and follower afterward.
@@ -193,7 +222,7 @@ func recordAllEvents(t *testing.T) (recordings []upstream.Recording) {
 			time.Sleep(300 * time.Millisecond) // lets the followers apply, and the databases commit
 		})
 		for _, m := range []*localcluster.Member{leader, follower} {
-			recordings = append(recordings, upstream.Recording{Event: name, Leads: m == leader, Lines: lines[m.Name]})
+			recordings = append(recordings, upstream.Recording{Event: name, Lines: lines[m.Name]})
 		}
 	}
 	awaitEvent := func(options ...clientv3.OpOption) {
@@ -219,6 +248,14 @@ func recordAllEvents(t *testing.T) (recordings []upstream.Recording) {
 		c.check(client.Put(ctx, "leased", "1", clientv3.WithLease(lease.ID)))
 		time.Sleep(4 * time.Second)
 	})
+
+	lease, err := client.Grant(ctx, 3600)
+	require.NoError(t, err)
+	viaFollower := c.connect(follower)
+	save("renewal", func() { c.check(viaFollower.KeepAliveOnce(ctx, lease.ID)) })
+	c.check(client.Revoke(ctx, lease.ID))
+	require.NoError(t, viaFollower.Close())
+
 	save("v2", func() {
 		request, _ := http.NewRequest(http.MethodPut, leader.ClientURL+"/v2/keys/dir/a?value=1", nil)
 		response, err := http.DefaultClient.Do(request)
@@ -228,18 +265,30 @@ func recordAllEvents(t *testing.T) (recordings []upstream.Recording) {
 	})
 	save("compaction", func() { c.check(client.Compact(ctx, 6, clientv3.WithCompactPhysical())) })
 
-	oldLeader := leader
-	save("election", func() {
-		c.do("kill", oldLeader)
-		members = c.majority()
-		leader, follower = members[0], members[1]
-	})
+	// The election is repeated if both members have campaigned, so that the recording shows the simple case.
+	var oldLeader *localcluster.Member
+	for {
+		oldLeader = leader
+		save("election", func() {
+			time.Sleep(300 * time.Millisecond) // lets the followers receive a heartbeat
+			c.do("kill", oldLeader)
+			members = c.majority()
+			leader, follower = members[0], members[1]
+		})
+		if !slices.Contains(recordings[len(recordings)-1].Roles(), upstream.Candidate) {
+			break
+		}
+		recordings = recordings[:len(recordings)-2]
+		c.do("restart", oldLeader)
+		c.awaitCommit(oldLeader, 1)
+	}
 	client = c.connect(leader)
 	follower = oldLeader
 	save("restart", func() {
 		c.do("restart", follower)
-		require.NoError(t, follower.Healthy(ctx))
+		c.awaitCommit(follower, 1)
 	})
+	recordings = append(recordings, bootstrap...)
 
 	time.Sleep(6 * time.Second) // etcd adds a member only if the others have been connected for five seconds
 	command, err := bookCommand(leader.Command[0], t.TempDir())
@@ -251,7 +300,7 @@ func recordAllEvents(t *testing.T) (recordings []upstream.Recording) {
 		added, err := client.MemberAdd(ctx, []string{follower.PeerURL})
 		require.NoError(t, err)
 		require.NoError(t, c.cluster.Join(follower, ids.ID(added.Member.ID)))
-		require.NoError(t, follower.Healthy(ctx))
+		c.awaitCommit(follower, 1)
 	})
 
 	// The leader keeps 5,000 entries for slow followers, so this one has to miss more than that.
@@ -269,7 +318,16 @@ func recordAllEvents(t *testing.T) (recordings []upstream.Recording) {
 		}
 		writers.Wait()
 		require.NoError(t, follower.Resume())
-		require.NoError(t, follower.Healthy(ctx))
+		c.awaitCommit(follower, 9000)
+		time.Sleep(3 * time.Second) // lets the follower replace its database
+	})
+
+	// A segment of the WAL is full at 64 MB.
+	save("segment", func() {
+		for range 66 {
+			c.check(client.Put(ctx, "large", strings.Repeat("x", 1_000_000)))
+		}
+		time.Sleep(time.Second)
 	})
 	require.Equal(t, leader, c.majority()[0], "the leader has changed by accident")
 	return recordings

@@ -18,6 +18,7 @@
 //	etcd.go       downloads and serves the source of the real etcd
 //	versions.go   finds etcd's code for a section of a walk, and puts our notes next to its lines
 //	lines.go      shows which lines of the book's etcd ran during a recorded event
+//	paths.go      leads through the functions of such an event in the order in which they run
 //	cues.go       adds the picture to a walk; words.go has its labels
 //	raft.go       serves the runs of Raft for chapter 2 and the playground; playground/ executes them
 //	game.go       renders the game "Lose a write"; game/ holds its levels and plays the moves
@@ -183,6 +184,7 @@ func (c *companion) pageRoutes() map[string]func(*page) {
 		"game":             c.game,
 		"live":             c.live,
 		"contents":         c.contents,
+		"paths/{event}":    c.eventPath,
 		"index.json":       c.index,
 		"conversions.json": serveConversions,
 		"run.json":         c.serveRun,

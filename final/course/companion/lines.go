@@ -1,12 +1,11 @@
 package companion
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
+	"html/template"
 	"maps"
 	"net/http"
-	"path"
 	"slices"
 	"strings"
 
@@ -26,11 +25,14 @@ var eventTitles = map[string]lang.Text{
 	"watch":      {EN: "A watch and its event", ZH: "一個watch及其事件"},
 	"catch-up":   {EN: "A watch from an old revision", ZH: "從舊revision開始的watch"},
 	"lease":      {EN: "A lease that expires", ZH: "租約到期"},
+	"renewal":    {EN: "A lease that is renewed", ZH: "一次續約"},
 	"v2":         {EN: "A v2 write", ZH: "一次v2寫入"},
 	"compaction": {EN: "A compaction", ZH: "一次壓縮"},
 	"election":   {EN: "An election", ZH: "一次選舉"},
 	"snapshot":   {EN: "A snapshot for a follower", ZH: "給Follower發快照"},
 	"restart":    {EN: "A restart", ZH: "成員重啟"},
+	"bootstrap":  {EN: "A new cluster", ZH: "新叢集啟動"},
+	"segment":    {EN: "A new WAL segment", ZH: "切換WAL檔案"},
 	"member":     {EN: "A new member", ZH: "新成員加入"},
 }
 
@@ -50,15 +52,15 @@ func (c *companion) recordings(p *page) (all []recording) {
 	}
 
 	for _, r := range slices.Concat(own, upstream.Saved()) {
-		role := liveWords["follower"]
-		if r.Leads {
-			role = liveWords["leader"]
+		var roles []string
+		for _, role := range r.Roles() {
+			roles = append(roles, liveWords[role].In(p.In))
 		}
 		all = append(all, recording{
 			Recording: r,
-			ID:        r.Event + "-" + cmp.Or(r.Member, role.EN),
+			ID:        r.ID(),
 			Title:     eventTitles[r.Event].In(p.In),
-			Who:       strings.TrimSpace(r.Member + " " + role.In(p.In)),
+			Who:       strings.TrimSpace(r.Member + " " + strings.Join(roles, " / ")),
 		})
 	}
 	return all
@@ -73,11 +75,18 @@ func (c *companion) serveLines(p *page) {
 // A function is a row in the table of the functions that ran.
 type function struct {
 	Name   string
+	Note   template.HTML
 	IsIdle bool   // whether an idle cluster runs the same lines
 	Cells  []link // for each member, the number of lines that ran; the zero link if none did
 }
 
-// functionsThatRan serves the page that lists, by package, the functions that ran during one event.
+// A functionGroup lists the functions that ran in one section of the book.
+type functionGroup struct {
+	Title     link
+	Functions []function
+}
+
+// functionsThatRan serves the page that lists the functions that ran during one event.
 func (c *companion) functionsThatRan(p *page) {
 	event := p.r.PathValue("event")
 	var events []link
@@ -104,19 +113,45 @@ func (c *companion) functionsThatRan(p *page) {
 		maps.Copy(ran, m.Lines)
 	}
 	files := p.needEtcd()
-	packages := map[string][]function{}
-	for _, file := range slices.Sorted(maps.Keys(ran)) {
+	rows := map[walk.Place]function{}
+	for file := range ran {
 		declared, _ := walk.Declarations(files, walk.BookTag+"/"+file)
-		for _, name := range slices.Sorted(maps.Keys(declared)) {
-			if f, ok := summarize(p, name, declared[name], members, idle); ok {
-				packages[path.Dir(file)] = append(packages[path.Dir(file)], f)
+		for name, d := range declared {
+			if f, ok := summarize(p, name, d, members, idle); ok {
+				rows[walk.Place{Path: file, Symbol: name}] = f
 			}
 		}
 	}
 
 	p.Tab, p.Title = "read", members[0].Title
-	p.Content = map[string]any{"Events": events, "Members": members, "Packages": packages}
+	sections := c.takeExplained(p, rows)
+	others := map[string][]function{}
+	for _, place := range slices.SortedFunc(maps.Keys(rows), bySymbol) {
+		others[place.Path] = append(others[place.Path], rows[place])
+	}
+	p.Content = map[string]any{"Events": events, "Members": members, "Sections": sections, "Others": others}
 	p.render(http.StatusOK, "lines")
+}
+
+func bySymbol(a, b walk.Place) int { return strings.Compare(a.Symbol, b.Symbol) }
+
+// takeExplained removes the functions that have a note from rows, and returns them in the order of the book.
+func (c *companion) takeExplained(p *page, rows map[walk.Place]function) (sections []functionGroup) {
+	for _, w := range p.book.walks {
+		section := functionGroup{Title: link{Text: w.Title, URL: p.Link(w.File())}}
+		for _, explained := range w.Functions(c.functions()) {
+			key := walk.Place{Path: explained.Path, Symbol: explained.Symbol}
+			if f, hasRun := rows[key]; hasRun {
+				f.Note = markdown(explained.Text.In(p.In))
+				section.Functions = append(section.Functions, f)
+				delete(rows, key)
+			}
+		}
+		if section.Functions != nil {
+			sections = append(sections, section)
+		}
+	}
+	return sections
 }
 
 // summarize counts the lines of the function d that each member ran. It reports false if none ran.

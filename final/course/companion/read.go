@@ -80,6 +80,7 @@ type part struct {
 	Code        *code     // a stop's code, or nil
 	Versions    *versions // etcd's code, or nil
 	Level       string    // the ID of the game's level for the bug that the section plants, if there is one
+	Recording   string    // the ID of the recording whose lines are lit at first, if there is one
 	HTML        template.HTML
 }
 
@@ -221,6 +222,7 @@ func (c *companion) part(p *page, w, english walk.Walk, i int, chunk walk.Text) 
 		result.Anchor = anchor(heading)
 	case s.Kind == walk.AtStop:
 		result.Code = c.stopCode(p, english, english.Stops[s.Stop-1])
+		result.Recording = english.Stops[s.Stop-1].Recording
 	}
 
 	// If the code is missing from the source file, the excerpt in the Markdown file is better than nothing.

@@ -24,7 +24,7 @@ var (
 	// notTranslated matches the markup that exists only on English pages: comments about a stop's code, everything
 	// from the first "|" onward in a cue or an excerpt comment, and the mark for a missing translation.
 	notTranslated = regexp.MustCompile(
-		`<!-- code: .* -->| \| .* -->|` + walk.NoExcerptComment + "|" + walk.AwaitingTranslation)
+		`<!-- (code|recording): .* -->| \| .* -->|` + walk.NoExcerptComment + "|" + walk.AwaitingTranslation)
 
 	// englishName converts the name of a Traditional Chinese page to that of the English one.
 	englishName = strings.NewReplacer("/zh-TW/", "/en/", ".zh-TW.md", ".md")

@@ -209,6 +209,9 @@ func walkParts(w walk.Walk, code []stopCode, bridge walk.Bridge, functions []wal
 			stop, c := w.Stops[s.Stop-1], code[s.Stop-1]
 			file := linkTo(w.File(), stop.Path, c.file)
 			heading = fmt.Sprintf("## %d. %s · %s `%s`", s.Stop, s.Heading, file, stop.Symbol)
+			if stop.Recording != "" {
+				heading += "\n<!-- recording: " + stop.Recording + " -->"
+			}
 			if stop.NoExcerpt {
 				heading += "\n" + walk.NoExcerptComment
 			}

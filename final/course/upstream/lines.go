@@ -15,8 +15,47 @@ import (
 type Recording struct {
 	Event  string `json:"event"`  // such as "put", or [OwnEvent]
 	Member string `json:"member"` // empty in a saved recording
-	Leads  bool   `json:"leads"`  // whether the member was the leader at the end
 	Lines  Lines  `json:"lines"`
+}
+
+// These are the roles that a member can have in Raft.
+const (
+	Follower  = "follower"
+	Candidate = "candidate"
+	Leader    = "leader"
+)
+
+// roleLines lists, for each role, the functions of raft/raft.go that only a member in that role runs.
+var roleLines = []struct {
+	role  string
+	lines []int
+}{
+	{Follower, []int{633, 1121}},   // becomeFollower and stepFollower
+	{Candidate, []int{642}},        // becomeCandidate
+	{Leader, []int{608, 670, 875}}, // tickHeartbeat, becomeLeader and stepLeader
+}
+
+// Roles returns every role that the member had at some point of the recording. It goes by the lines that ran, so
+// it also works for a member that has been killed. The result is empty if the member was down all along.
+func (r Recording) Roles() (roles []string) {
+	for _, typical := range roleLines {
+		if slices.ContainsFunc(typical.lines, func(line int) bool { return r.Lines.Has("raft/raft.go", line) }) {
+			roles = append(roles, typical.role)
+		}
+	}
+	return roles
+}
+
+// ID returns the name by which walks, paths and URLs refer to r. The two saved recordings of an event have names
+// such as "put-leader" and "put-follower", and one of the reader's own has a name such as "yours-m1".
+func (r Recording) ID() string {
+	switch {
+	case r.Member != "":
+		return r.Event + "-" + r.Member
+	case slices.Contains(r.Roles(), Leader):
+		return r.Event + "-" + Leader
+	}
+	return r.Event + "-" + Follower
 }
 
 // These two events have a special meaning.
@@ -52,8 +91,24 @@ var (
 	generatedFile = regexp.MustCompile(`\.pb\.|\.generated\.`)
 )
 
+// polling holds the lines that run because the command cluster keeps asking the members for /debug/vars and
+// /members. They would be part of every recording, although they have nothing to do with its event.
+var polling = Lines{
+	"embed/serve.go":                  {{259, 264}},
+	"etcdserver/api/etcdhttp/base.go": {{105, 121}},
+	"etcdserver/api/etcdhttp/peer.go": {{58, 73}},
+	"etcdserver/api/v2http/http.go":   {{70, 73}},
+	"etcdserver/raft.go":              {{67, 71}},
+	"etcdserver/server.go":            {{104, 107}},
+	"pkg/cors/cors.go":                {{58, 90}},
+	"raft/node.go":                    {{386, 387}, {469, 477}},
+	"raft/progress.go":                {{33, 33}},
+	"raft/raft.go":                    {{104, 106}},
+	"raft/status.go":                  {{36, 80}},
+}
+
 // ParseProfile returns the lines that ran according to the output of "go tool covdata textfmt". It leaves out
-// generated code.
+// generated code, and the lines with which a member responds to polling.
 func ParseProfile(profile string) Lines {
 	ran := map[string]map[int]bool{}
 	for _, m := range blockThatRan.FindAllStringSubmatch(profile, -1) {
@@ -67,7 +122,9 @@ func ParseProfile(profile string) Lines {
 		first, _ := strconv.Atoi(m[2])
 		last, _ := strconv.Atoi(m[3])
 		for line := first; line <= last; line++ {
-			ran[file][line] = true
+			if !polling.Has(file, line) {
+				ran[file][line] = true
+			}
 		}
 	}
 

@@ -3,7 +3,8 @@
 // None of etcd's source is part of this project. It is in the modules from which the programs etcd33 and etcd37
 // in final/test/interop are built. The go command downloads those modules like any library, at the versions in the
 // programs' go.mod files, and checks them against their go.sum files (source.go). A recording holds only line
-// numbers (lines.go).
+// numbers (lines.go). For five of the recorded events, paths.tsv puts the functions that matter in order; see
+// [walk.PathsFile].
 package upstream
 
 import (

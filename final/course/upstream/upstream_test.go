@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -17,6 +18,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/final/course/walk"
 )
 
@@ -165,6 +167,9 @@ func TestTheSavedRecordingsShowTheirEvents(t *testing.T) {
 		"restart":    {"etcdserver/raft.go", 435},        // restartNode
 		"member":     {"etcdserver/server.go", 1120},     // AddMember
 		"snapshot":   {"raft/raft.go", 1213},             // restore
+		"renewal":    {"lease/lessor.go", 281},           // Renew
+		"bootstrap":  {"raft/node.go", 210},              // StartNode
+		"segment":    {"wal/wal.go", 404},                // cut
 	}
 
 	ran := func(event, file string, line int) (found bool) {
@@ -179,5 +184,47 @@ func TestTheSavedRecordingsShowTheirEvents(t *testing.T) {
 	for event, place := range typical {
 		assert.True(t, ran(event, place.file, place.line), event)
 		assert.False(t, ran(IdleEvent, place.file, place.line), event)
+		assert.False(t, ran(event, "raft/status.go", 36), "%s includes the polling of the members", event)
 	}
+}
+
+// The winner of an election has had all three roles. A member that was down has had none.
+func TestARecordingKnowsTheRolesOfItsMember(t *testing.T) {
+	roles := map[string][]string{}
+	for _, r := range Saved() {
+		roles[r.ID()] = r.Roles()
+	}
+	assert.Len(t, roles, len(Saved()), "the IDs must be unique")
+	assert.Equal(t, []string{Leader}, roles["put-leader"])
+	assert.Equal(t, []string{Follower}, roles["put-follower"])
+	assert.Equal(t, []string{Follower, Candidate, Leader}, roles["election-leader"])
+	assert.Empty(t, Recording{}.Roles())
+}
+
+// If a stop names a recording, that recording must exist, and must include a line to which the stop links.
+func TestAStopsRecordingRunsItsLines(t *testing.T) {
+	saved := map[string]Lines{}
+	for _, r := range Saved() {
+		saved[r.ID()] = r.Lines
+	}
+	walks, err := walk.Read(thisProject, lang.English)
+	require.NoError(t, err)
+
+	links := regexp.MustCompile(`https://[^\s)]+`)
+	named := 0
+	for _, w := range walks {
+		for _, stop := range w.Stops {
+			if stop.Recording == "" {
+				continue
+			}
+			named++
+			hasRun := func(url string) bool {
+				place, _ := walk.PlaceAt(url)
+				return place.Tag == walk.BookTag && saved[stop.Recording].Has(place.Path, place.Line)
+			}
+			urls := links.FindAllString(w.SectionAt(stop.Line).Text.Markdown, -1)
+			assert.True(t, slices.ContainsFunc(urls, hasRun), "%s:%d: %s", w.File(), stop.Line, stop.Recording)
+		}
+	}
+	assert.NotZero(t, named)
 }

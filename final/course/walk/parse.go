@@ -33,6 +33,8 @@ var (
 	numbered    = regexp.MustCompile(`(?m)^\d+\. `)
 	generated   = regexp.MustCompile(`(?s)<!-- generated[^>]*-->\n.*?<!-- end -->`)
 
+	recordingComment = regexp.MustCompile(`^<!-- recording: (\S+) -->\n`)
+
 	// codeBlock matches a code block, and captures the word after the opening backquotes and the contents.
 	codeBlock = regexp.MustCompile("(?ms)^```(\\w*)\n(.*?)\n```$")
 
@@ -156,6 +158,10 @@ func (r *reader) stop(s *Section) {
 	}
 
 	stop := Stop{Path: heading[3], Symbol: heading[4], Line: s.Line}
+	if m := recordingComment.FindStringSubmatch(s.Text.Markdown); m != nil {
+		_, rest := s.Text.cutLine()
+		stop.Recording, s.Text = m[1], rest.trim()
+	}
 	if first, rest := s.Text.cutLine(); first == NoExcerptComment {
 		stop.NoExcerpt = true
 		s.Text = rest.trim()

@@ -12,6 +12,7 @@
 //	- When is an entry committed? (stop 4)         an introduction that lists the questions to be answered
 //	## Try it                                      a command to run
 //	## 4. Commit · paper/log.go `Server.commit`    a stop, with its subject, its declaration and an explanation
+//	<!-- recording: put-leader -->                 the recording of etcd whose lines are lit (English only)
 //	<!-- no excerpt -->                            leaves our code out of the Markdown file (English only)
 //	<!-- code: first text … last text -->          which lines to show, if not all (repeatable; English only)
 //	## Without this rule                           runs go run ./labs without BUG
@@ -159,6 +160,10 @@ type Stop struct {
 
 	// NoExcerpt is true if the code would not help to explain etcd's. Only the web pages then offer it.
 	NoExcerpt bool
+
+	// Recording is the ID of the saved recording that fits etcd's code at this stop, or "" if none does. See
+	// package upstream.
+	Recording string
 }
 
 // A Run is a command that a page asks the reader to run, along with the output that the page shows.

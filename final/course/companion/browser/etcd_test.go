@@ -97,7 +97,7 @@ func TestARecordingOnTheBooksEtcd(t *testing.T) {
 	b.click("#record")
 
 	// The row has a link for each member that ran the function. Only the member that received the put did.
-	const row = `$$("tr").find(row => row.cells[0].textContent === "kvServer.Put")`
+	const row = `$$("tr").find(row => row.querySelector("code")?.textContent === "kvServer.Put")`
 	b.waitFor(row)
 	assert.Equal(t, 1, eval[int](b, row+`.querySelectorAll("a").length`))
 

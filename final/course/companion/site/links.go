@@ -61,7 +61,8 @@ func (s site) relink(page string, address *url.URL, file string) string {
 		if path.Ext(to.Path) == ".go" {
 			to.RawQuery = strings.TrimSuffix("file="+source+"&"+to.RawQuery, "&")
 		}
-		isCited := strings.HasPrefix(source, "etcd/") || strings.HasPrefix(source, "lines/")
+		route, _, hasArgument := strings.Cut(source, "/")
+		isCited := hasArgument && slices.Contains([]string{"etcd", "lines", "paths"}, route)
 		if isCited && !slices.Contains(*s.cited, source) {
 			*s.cited = append(*s.cited, source)
 		}

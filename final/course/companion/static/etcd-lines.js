@@ -25,24 +25,6 @@ function mark(lines, recording, idle) {
   }
 }
 
-// mostTelling chooses the recording to show first for some lines of code, or returns undefined. It
-// goes by the noted lines, which are those that have an explanatory note below them.
-//
-// If the reader has made recordings, the one that runs the most noted lines wins. Otherwise the
-// candidates are the recordings that run at least 70% of the noted lines. The winner is the first
-// candidate that runs a line that an idle cluster does not run, or else simply the first candidate.
-function mostTelling(recordings, lines, idle) {
-  const noted = lines.filter(line => line.nextElementSibling?.matches(".remark"));
-  const countNoted = recording => noted.filter(line => hasRun(recording, line)).length;
-
-  const own = recordings.filter(recording => recording.event === "yours");
-  if (own.length > 0) return own.toSorted((a, b) => countNoted(b) - countNoted(a))[0];
-
-  const fitting = recordings.filter(recording => countNoted(recording) >= 0.7 * noted.length);
-  const busyLines = lines.filter(line => !idle.some(quiet => hasRun(quiet, line)));
-  return fitting.find(recording => busyLines.some(line => hasRun(recording, line))) ?? fitting[0];
-}
-
 // setUpControl fills the menu of recordings that belongs to one listing of code. The menu is inside
 // the element "control". It offers the recordings that run at least one line of the listing, and
 // choosing one highlights its lines. If there is no such recording, the menu stays hidden.
@@ -65,11 +47,9 @@ function setUpControl(control, recordings) {
     if (chosen) link.href = link.href.replace(/(?<=\/lines\/)[\w-]+(?=(\.html)?$)/, chosen.event);
   };
 
-  const wanted = new URLSearchParams(location.search).get("lines");
-  const first = listing.matches("main")
-    ? offered.find(recording => recording.id === wanted)
-    : mostTelling(offered, lines, idle);
-  select.value = first?.id ?? "";
+  // An excerpt names the recording that fits it. For a whole file, the URL does.
+  const wanted = listing.dataset.recording ?? new URLSearchParams(location.search).get("lines");
+  select.value = offered.some(recording => recording.id === wanted) ? wanted : "";
   select.onchange();
   control.hidden = false;
 }

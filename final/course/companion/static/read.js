@@ -1,7 +1,7 @@
 // This module runs on the page of a lesson or a walk (a guided reading of the code). It tracks
 // which section is being read, highlights that section's number, shows its code alongside, and
 // names it in the URL. The reader is assumed to be at the reading line, an imaginary horizontal
-// line across the window.
+// line across the window. The page of a path works in the same way, with a section for each step.
 //
 // Some pages also have an animated picture, which player.js controls. A cue is a sentence in the
 // text that moves the picture when the reader gets to it. This module reports the reader's progress
@@ -52,7 +52,7 @@ function enter(section) {
 
   const hash = section === sections[0] ? "" : "#" + section.id;
   history.replaceState(null, "", location.pathname + location.search + hash);
-  remember("last", main.dataset.walk + "#" + section.id);
+  if (!main.matches(".path")) remember("last", main.dataset.walk + "#" + section.id);
   if (section === sections.at(-1)) remember("done " + main.dataset.walk, "yes");
   main.dispatchEvent(new CustomEvent("section", { detail: section }));
 }
