@@ -37,7 +37,7 @@ func (l *Log) Append()    {}
 func repository() fstest.MapFS {
 	en := strings.ReplaceAll("# 2.2 Log\n\nSee [2.1](2.1.md#think).\n\n- Why?\n\n"+
 		"## Try it\n\n~~~\ngo run ./x\n~~~\n\n~~~\ngrows\n~~~\n\nLook.\n\n"+
-		"## 1. A · log/log.go ~Log.Append~\n\nOne.\n\n## 2. B · log/log.go ~Log.term~\n<!-- code: term -->\n\nTwo.\n\n"+
+		"## 1. A · log/log.go ~Log.Append~\n\nOne.\n\n## 2. B · log/log.go ~Log.term~\n<!-- recording: put-leader -->\n<!-- code: term -->\n\nTwo.\n\n"+
 		"## How this project differs from etcd\n\nLittle.\n\n## Think\n\n1. Why?\n\n<details><summary>Answer</summary>\n\nSo.\n\n</details>\n", "~", "`")
 	zh := strings.NewReplacer(
 		"Try it", "試試看", "How this project differs from etcd", "本專案與etcd的不同",
@@ -91,6 +91,7 @@ func TestAWalkGetsItsCodeAndLinksToEtcd(t *testing.T) {
 	} {
 		require.Contains(t, string(files["ch02/book/zh-CN/2.2.md"]), want)
 	}
+	require.Contains(t, string(files["ch02/book/en/2.2.md"]), "\n<!-- recording: put-leader -->\n")
 }
 
 // The notes on functions are listed in the order of their rows, in the same section as the rest of the bridge.

@@ -198,6 +198,7 @@ func TestARecordingKnowsTheRolesOfItsMember(t *testing.T) {
 	assert.Equal(t, []string{Leader}, roles["put-leader"])
 	assert.Equal(t, []string{Follower}, roles["put-follower"])
 	assert.Equal(t, []string{Follower, Candidate, Leader}, roles["election-leader"])
+	assert.Equal(t, []string{Follower}, roles["election-follower"])
 	assert.Empty(t, Recording{}.Roles())
 }
 
