@@ -37,7 +37,8 @@ func (l *Log) Append()    {}
 func repository() fstest.MapFS {
 	en := strings.ReplaceAll("# 2.2 Log\n\nSee [2.1](2.1.md#think).\n\n- Why?\n\n"+
 		"## Try it\n\n~~~\ngo run ./x\n~~~\n\n~~~\ngrows\n~~~\n\nLook.\n\n"+
-		"## 1. A · log/log.go ~Log.Append~\n\nOne.\n\n## 2. B · log/log.go ~Log.term~\n<!-- recording: put-leader -->\n<!-- code: term -->\n\nTwo.\n\n"+
+		"## 1. A · log/log.go ~Log.Append~\n\nOne.\n\n## 2. B · log/log.go ~Log.term~\n"+
+		"<!-- recording: put-leader -->\n<!-- code: term -->\n\nTwo.\n\n"+
 		"## How this project differs from etcd\n\nLittle.\n\n## Think\n\n1. Why?\n\n<details><summary>Answer</summary>\n\nSo.\n\n</details>\n", "~", "`")
 	zh := strings.NewReplacer(
 		"Try it", "試試看", "How this project differs from etcd", "本專案與etcd的不同",

@@ -18,7 +18,8 @@ import (
 // cue and the "code:" comments are anchors, which may change freely.
 func TestAnEnglishSectionThatChangesAloneIsReported(t *testing.T) {
 	const (
-		english = "# Log\n\nIt grows.\n\n## Cut\n<!-- recording: put-leader -->\n<!-- code: cut -->\n\nIt shrinks.\n\n<!-- cue: Gone. | log | cut -->\n"
+		english = "# Log\n\nIt grows.\n\n## Cut\n<!-- recording: put-leader -->\n<!-- code: cut -->\n\n" +
+			"It shrinks.\n\n<!-- cue: Gone. | log | cut -->\n"
 		chinese = "# 日誌\n\n變長。\n\n## 截斷\n\n變短。\n\n<!-- cue: 沒了。 -->\n"
 	)
 	both := func(english, chinese string) output {
