@@ -8,7 +8,8 @@ import (
 
 // PathsFile is the table of paths. A path lists the functions of the book's etcd that matter during one event, such
 // as a put, in the order in which they run. Each row is a [Step]. Its note is left empty unless the function has none
-// in [FunctionFiles], or the path needs to say something else. The tests of package upstream check every step.
+// in [FunctionFiles], or the path has something to say about its own event. Such a note may refer to other steps by
+// number. The tests of package upstream check every step.
 const PathsFile = "final/course/upstream/paths.tsv"
 
 // A Step is one function on a path. The line of its place is where the function moves the event along.
