@@ -148,7 +148,7 @@ func TestAnOutdatedStopIsReported(t *testing.T) {
 			"en/2.2.md:23: add a row with log.Log.term to " + walk.BridgeFile},
 		// This comment asks the page to highlight "Append()", but its section shows the code of Log.term.
 		{"ch02/book/en/2.2.md", "Two.", "Two.\n\n<!-- cue: It grows. | log | grown | | Append() -->",
-			`en/2.2.md:28: the code has no lines "Append()"`},
+			`en/2.2.md:29: the code has no lines "Append()"`},
 	} {
 		top := repository()
 		edit(top, c.file, c.old, c.new)
