@@ -21,14 +21,24 @@ import (
 // Only etcd's own packages are type-checked. All other imports, including the standard library, are treated as
 // unknown, so nothing has to be downloaded or compiled.
 type Index struct {
-	dir      string // the folder in the module cache that holds the book's etcd
-	files    *token.FileSet
-	packages map[string]*types.Package // by import path
+	// dir is the folder in the module cache that holds the book's etcd.
+	dir   string
+	files *token.FileSet
 
-	mentions  map[string]*Mention           // by position, as in raft/log.go:76:19
-	uses      map[token.Pos][]*Mention      // by the position of the declaration
-	members   map[string][]*Mention         // the declarations of fields and methods, by [types.Id]
-	receivers map[types.Object][]types.Type // the types that have each method, directly or through embedding
+	// packages holds the packages that have been checked so far, keyed by import path.
+	packages map[string]*types.Package
+
+	// mentions holds every name, keyed by its position, such as raft/log.go:76:19.
+	mentions map[string]*Mention
+
+	// uses maps the position of a declaration to the names that refer to it.
+	uses map[token.Pos][]*Mention
+
+	// members holds the declarations of fields and methods, keyed by [types.Id].
+	members map[string][]*Mention
+
+	// receivers maps each method to the types that have it, directly or through embedding.
+	receivers map[types.Object][]types.Type
 }
 
 // A Mention is one occurrence of a name in the book's etcd.
