@@ -58,6 +58,9 @@ type Config struct {
 
 const clusterToken = "local"
 
+// ErrPorts means that a new member could not have the ports that it was given. Another BasePort may work.
+var ErrPorts = errors.New("cannot open the ports")
+
 // A Cluster is a set of etcd processes on the local machine. Its methods are safe for concurrent use,
 // except that calls to Prepare and Join must not overlap with each other.
 type Cluster struct {
@@ -136,10 +139,12 @@ func Start(cfg Config) (*Cluster, error) {
 // not start the member's process.
 func (c *Cluster) prepare(name string, command []string) (*Member, error) {
 	client, l, err := c.listen(len(c.members))
-	if err != nil {
-		return nil, fmt.Errorf(
-			"opening the ports of member %s: %w; stop whatever is listening there, or start a new cluster on other ports",
+	if err != nil && len(c.members) < len(c.before) {
+		return nil, fmt.Errorf("member %s needs the ports that it had before: %w; stop whatever is listening there",
 			name, err)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%w of member %s: %w", ErrPorts, name, err)
 	}
 
 	m := &Member{

@@ -17,6 +17,10 @@ import (
 
 const projectRoot = "../../.."
 
+// An experiment starts a cluster of its own, on another port than the cluster that may be serving the lesson.
+// The test uses a free port in its place.
+const experimentPort = "4379"
+
 // The experiments are the sections "Five minutes at a cluster" of the lessons. The test runs their commands on
 // this project's server, and checks the results.
 func TestTheExperiments(t *testing.T) {
@@ -43,6 +47,7 @@ func runExperiments(t *testing.T, flags ...string) {
 	require.NoError(t, err, "%s", output)
 
 	for chapter, check := range map[string]func(*experiment){
+		"ch01-intro":    watchThePast,
 		"ch02-raft":     killTwoLeaders,
 		"ch03-etcdraft": addAnUnreachableLearner,
 		"ch04-rafthttp": cutOffAMember,
@@ -61,6 +66,15 @@ func runExperiments(t *testing.T, flags ...string) {
 			require.Empty(t, e.commands, "the lesson has commands that this test does not run")
 		})
 	}
+}
+
+func watchThePast(e *experiment) {
+	e.run(e.next())
+	e.run(e.next())
+
+	watch := e.launch(e.next())
+	e.awaitOutput(watch, `Jo\n`)
+	require.Equal(e.t, "PUT\nbanned\nEd,Jo\n", watch.Log())
 }
 
 func killTwoLeaders(e *experiment) {
@@ -183,6 +197,7 @@ func commandsOf(t *testing.T, chapter string) (commands []string) {
 	require.NoError(t, err)
 	_, section, _ := strings.Cut(string(lesson), "\n## Five minutes at a cluster\n")
 	section, _, _ = strings.Cut(section, "\n## ")
+	require.Contains(t, section, "`go run ./final/cmd/cluster -port "+experimentPort+"`")
 
 	for _, block := range regexp.MustCompile("(?s)```text\n(.*?)\n```").FindAllStringSubmatch(section, -1) {
 		commands = append(commands, strings.Split(block[1], "\n")...)
@@ -214,8 +229,8 @@ func (e *experiment) readNext() string {
 // launch starts an etcdctl command of the lesson. Like the reader's etcdctl, it talks to the first member.
 func (e *experiment) launch(command string) *testenv.Process {
 	e.t.Helper()
-	arguments, ok := strings.CutPrefix(command, "go run ./final/cmd/etcdctl ")
-	require.True(e.t, ok, "%q is not an etcdctl command", command)
+	arguments, ok := strings.CutPrefix(command, "go run ./final/cmd/etcdctl --endpoints :"+experimentPort+" ")
+	require.True(e.t, ok, "%q is not an etcdctl command for the experiment's cluster", command)
 	return testenv.Launch(e.t, &testenv.Process{
 		Binary: e.etcdctl,
 		Args:   strings.Fields(arguments),

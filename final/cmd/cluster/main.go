@@ -347,6 +347,10 @@ func startCluster(ctx context.Context, o options, s *screen) (c *localcluster.Cl
 
 	s.say(starting, o.members, cfg.Dir)
 	c, err = localcluster.Start(cfg)
+	if errors.Is(err, localcluster.ErrPorts) {
+		err = fmt.Errorf("%w\nAnother cluster may be running. To start this one next to it, use -port %d, "+
+			"and give that port to etcdctl's --endpoints too", err, o.port+1000)
+	}
 	if err != nil {
 		clean()
 		return nil, nil, err

@@ -6,6 +6,7 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/url"
 	"os"
@@ -288,6 +289,18 @@ func TestAWebPageCanNeitherReadNorWriteThroughV2(t *testing.T) {
 
 	_, after := call(t, keys+"?recursive=true", "")
 	require.Equal(t, before, after)
+}
+
+// The cluster that has the port may be serving the page that the user is reading, so the error must not say to stop it.
+func TestATakenPort(t *testing.T) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	defer l.Close()
+	port := l.Addr().(*net.TCPAddr).Port
+
+	err = run(t.Context(), []string{"-port", strconv.Itoa(port)}, nil, io.Discard)
+	require.ErrorContains(t, err, fmt.Sprintf("use -port %d", port+1000))
+	require.NotContains(t, err.Error(), "stop")
 }
 
 // The data directories contain the peer URLs, so a restarted cluster must use the same ports. The first start

@@ -38,7 +38,7 @@
 //
 // If a block only repeats what the picture shows, put <!-- pictured --> on the line above it. The web
 // pages then fold it. If a lesson moves on to something that no picture shows, put <!-- no picture -->
-// after that paragraph. The picture is then hidden until the next cue.
+// after that paragraph. Until the next cue, the picture is then dimmed, or in a narrow window folded away.
 //
 // At a stop, the web pages show etcd's code by default. If the stop links to a line of it, that line is
 // highlighted, and is never folded away. If the link has a title, the title appears as a note below the line, so

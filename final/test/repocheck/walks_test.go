@@ -371,19 +371,24 @@ func countLines(output string) (n int) {
 
 // playServerAndClients plays the commands that are marked "try". The first is a server, which gets free ports and a
 // new data directory. The others are its clients. The last keeps running, and is stopped when its output has appeared.
+// The commands must name a port of their own, because the cluster that serves the page has the default one.
 func playServerAndClients(t *testing.T, built programs, w walk.Walk, runs []walk.Run) {
-	args := built.command(t, runs[0].Command, w.In).Args
-	server, err := testenv.New(args[0], t.TempDir(), args[1:]...)
+	const endpoint = ":4379"
+	for _, run := range runs {
+		require.Contains(t, run.Command, endpoint)
+	}
+
+	server, err := testenv.New(built.command(t, runs[0].Command, w.In).Path, t.TempDir())
 	require.NoError(t, err)
 	defer server.Close()
 	server.Environ = []string{"LC_ALL=" + w.In.String()}
 	require.NoError(t, server.Start())
-	environ := append(server.Environ, "ETCDCTL_ENDPOINTS="+server.ClientAddr,
+	environ := append(server.Environ,
 		"ETCDCTL_DIAL_TIMEOUT=30s", "ETCDCTL_COMMAND_TIMEOUT=30s") // the machine may be busy
 
 	clients := runs[1:]
 	for i, run := range clients {
-		args := built.command(t, run.Command, w.In).Args
+		args := built.command(t, strings.Replace(run.Command, endpoint, server.ClientAddr, 1), w.In).Args
 		ctx, stop := context.WithTimeout(t.Context(), time.Minute)
 		defer stop()
 		client := testenv.Command(ctx, args[0], args[1:]...)

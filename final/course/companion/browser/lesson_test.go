@@ -107,3 +107,34 @@ func TestTheWheelScrollsTheTextFromOverThePicture(t *testing.T) {
 	})
 	b.waitFor(`$("article").scrollTop >= 300`)
 }
+
+// Next to a passage without a picture, the last picture is dimmed on a laptop, and folded away on a phone. Neither
+// may move the text.
+func TestAPassageWithoutAPicture(t *testing.T) {
+	const (
+		layout = `(text => [text.scrollHeight, text.offsetTop, text.offsetWidth])($("article"))`
+
+		// scrollToPassage puts the first such passage just above the reading line.
+		scrollToPassage = `(wide => {
+			const top = wide ? $("article").getBoundingClientRect().top : $("#pane").offsetHeight;
+			const distance = $(".no-picture").previousElementSibling.getBoundingClientRect().top - top;
+			(wide ? $("article") : window).scrollBy(0, distance - 0.3 * (innerHeight - top));
+		})(innerWidth >= 1100)`
+	)
+
+	b := newTab(t, pages)
+	for width, isSetAside := range map[int64]string{
+		1440: `$("#pane .picture").checkVisibility() && getComputedStyle($("#pane .stage")).opacity === "0.25"`,
+		390:  `!!document.elementFromPoint(100, 100).closest("article")`,
+	} {
+		b.resize(width, 844)
+		b.open(raftLesson)
+		b.waitSentence("")
+		assert.False(t, eval[bool](b, isSetAside), "at a width of %d", width)
+		before := eval[[]int](b, layout)
+
+		eval[any](b, scrollToPassage)
+		b.waitFor("%s", isSetAside)
+		assert.Equal(t, before, eval[[]int](b, layout), "at a width of %d", width)
+	}
+}
