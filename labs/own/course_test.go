@@ -83,8 +83,10 @@ func TestEachStageHasItsTexts(t *testing.T) {
 		require.Len(t, stage.Hints, 3, stage.ID)
 		require.Equal(t, strings.Count(stage.Text.EN, "\n- "), strings.Count(stage.Text.ZH, "\n- "), stage.ID)
 		require.Contains(t, stage.Text.EN, "Classic bugs", stage.ID)
-		for _, walk := range stage.Reading(0) {
-			require.FileExists(t, filepath.Join(clone, walk))
+		lessons, walks := stage.Reading(clone, 0)
+		require.NotEmpty(t, lessons, stage.ID)
+		for _, page := range append(lessons, walks...) {
+			require.FileExists(t, page)
 		}
 	}
 }
@@ -103,8 +105,9 @@ func TestACourse(t *testing.T) {
 		return run(t, workspace, "go", append([]string{"run", "./labs"}, args...)...)
 	}
 
-	require.Contains(t, labs("next"), "own.1  The store")
+	require.Regexp(t, `(?s)own.1  The store.*Respond to put, .*read .*ch01-intro/README.md.*for more`, labs("next"))
 	require.Contains(t, labs("check"), "│ no idea what to do with")
+	require.Contains(t, labs("check", "own.3"), "labs can replace it")
 	write(t, workspace, map[string]string{"main.py": firstGreen})
 	require.Regexp(t, `(?s)put .*✓.*ranges .*✗.*expected .*go run ./labs check own.1/ranges -seed 1`, labs("check"))
 	require.Contains(t, labs("hint"), "Find the first field")

@@ -197,6 +197,8 @@ func TestAWorkspaceRemembersItsLanguage(t *testing.T) {
 	l.runs("start 2a -lang zh-TW " + dir)
 	l.workspace = dir
 	require.Contains(t, l.runs("hint"), "提示1")
+	require.Contains(t, l.runs("next"), "ch02-raft/README.zh-TW.md\n延伸閱讀  ch02-raft/book/zh-TW/2.1.md")
+	require.NotRegexp(t, "[`*]", l.runs("next"), "the task is not shown as Markdown")
 	require.Contains(t, l.runs("hint -lang en"), "hint 2")
 	require.Contains(t, l.runs("hint 2"), "2A.2")
 	require.Contains(t, l.runs("hint 2a.3"), "2A.3")
@@ -343,6 +345,9 @@ func TestTheTextsOfAllLabsAreSound(t *testing.T) {
 	require.NoError(t, err)
 	for _, one := range labs {
 		assert.Contains(t, l.runs("verify -proof 7 "+one.ID), "ok     7  both languages agree")
+		for _, task := range one.Tasks {
+			assert.NotEmpty(t, task.Lessons, task.ID)
+		}
 	}
 	require.Contains(t, l.runs("verify"), "Specify a lab")
 }

@@ -142,16 +142,15 @@ func (o *own) next(_ context.Context, args []string) error {
 	if len(args) == 0 && len(o.state.Done) == len(o.track.Tasks) {
 		t.ID = "own.f"
 		t.Title, t.Text = o.track.Section(t.ID)
-		o.show(o.title(t) + "\n\n" + t.Text.In(o.in))
+		o.show(o.title(t) + "\n\n" + texts.Plain(t.Text.In(o.in)))
 		return nil
 	}
 
-	o.show(o.title(t) + "\n\n" + t.Text.In(o.in) + "\n")
-	reading := append([]string{o.in.Document(track.Folder + "/PROTOCOL")}, t.Reading(o.in)...)
-	for i, file := range reading {
-		reading[i] = filepath.Join(o.state.Clone, file)
-	}
-	o.typed(texts.Read, reading...)
+	o.show(o.title(t) + "\n\n" + texts.Plain(t.Text.In(o.in)) + "\n")
+	lessons, walks := t.Reading(o.state.Clone, o.in)
+	protocol := filepath.Join(o.state.Clone, o.in.Document(track.Folder+"/PROTOCOL"))
+	o.typed(texts.Read, append(lessons, protocol)...)
+	o.typed(texts.ForMore, walks...)
 	o.typed(texts.Then, "go run ./labs check")
 	return nil
 }
@@ -348,6 +347,9 @@ func (o *own) failed(stage, check string, v track.Verdict) error {
 		o.typed(texts.Watch, "go run ./labs trace -open")
 	}
 	o.typed(texts.Help, "go run ./labs hint")
+	if stage == "own.3" { // all later stages depend on this one
+		o.say(texts.WayBack, filepath.Join(o.state.Clone, o.in.Document(track.Folder+"/README")))
+	}
 	return nil
 }
 

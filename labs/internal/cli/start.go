@@ -206,8 +206,10 @@ func (p *program) title(t lab.Task) string { return t.ID + "  " + t.Title.In(p.i
 // showTask describes a task, and lists what to read and what to write for it.
 func (p *program) showTask(t lab.Task) {
 	p.row(texts.TaskIs, p.title(t))
-	p.show("\n" + t.Text.In(p.in) + "\n")
-	p.typed(texts.Read, t.Reading(p.in)...)
+	p.show("\n" + texts.Plain(t.Text.In(p.in)) + "\n")
+	lessons, walks := t.Reading("", p.in)
+	p.typed(texts.Read, lessons...)
+	p.typed(texts.ForMore, walks...)
 
 	var functions []string
 	for _, f := range t.Functions {
@@ -277,7 +279,7 @@ func (p *program) showHint(t lab.Task, state lab.State) error {
 
 	p.say(texts.Hint, p.title(t), n, len(t.Hints))
 	for i, hint := range t.Hints[:n] {
-		p.show(fmt.Sprintf("\n%d. %s", i+1, hint.In(p.in)))
+		p.show(fmt.Sprintf("\n%d. %s", i+1, texts.Plain(hint.In(p.in))))
 	}
 	return state.Write(p.root)
 }

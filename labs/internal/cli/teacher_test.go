@@ -52,19 +52,35 @@ func TestTheTimetableHasTheSameWeightsInBothLanguages(t *testing.T) {
 	require.Equal(t, english, chinese)
 }
 
-// Ann has 100 points for own.3 and 50 for the exam. By default, the weights come from TEACHERS.md, where these count
-// 12% and 15%, so her grade is 12 + 7.5. The flag -timetable replaces the weights, which makes it 60 + 20.
+// The track's guide tells students which lab replaces which stage, so it has to agree with the timetable.
+func TestStudentsAreToldOfEveryReplacement(t *testing.T) {
+	weights, err := course.Weights(string(read(t, "../..", "TEACHERS.md")))
+	require.NoError(t, err)
+	for i, w := range weights {
+		if w.IsReplacement {
+			row := "| " + weights[i-1].Name + " | [" + w.Name + " "
+			require.Contains(t, string(read(t, "../..", "own/README.md")), row)
+			require.Contains(t, string(read(t, "../..", "own/README.zh-TW.md")), row)
+		}
+	}
+}
+
+// Ann has 100 points for own.3, for the midterm and for lab 5B, which replaces own.4. She has 50 for the exam. By
+// default, the weights come from TEACHERS.md, so her grade is 12 + 10 + 4 + 10. The flag -timetable replaces the
+// weights with two others, which makes it 60 + 20.
 func TestTheGradebookTakesItsWeightsFromATimetable(t *testing.T) {
 	dir, points := t.TempDir(), t.TempDir()
 	write(t, dir, "class.csv", []byte("id,name\nann,Ann Lee\n"))
 	write(t, points, "exam.csv", []byte("ann,50"))
-	write(t, points, "own.3.csv", []byte("ann,100"))
+	for _, name := range []string{"own.3.csv", "midterm.csv", "5B.csv"} {
+		write(t, points, name, []byte("ann,100"))
+	}
 	write(t, dir, "mine.md", []byte("| own.3 | 60% |\r\n| exam | 40% |\r\n"))
 	teacher := newLearner(t)
 	args := " -class " + filepath.Join(dir, "class.csv") + " -o " + filepath.Join(dir, "book") + " " + points
 
 	teacher.runs("gradebook" + args)
-	require.Contains(t, string(read(t, dir, "book")), "\nann,Ann Lee,19.5,")
+	require.Contains(t, string(read(t, dir, "book")), "\nann,Ann Lee,36.0,")
 
 	teacher.runs("gradebook -timetable " + filepath.Join(dir, "mine.md") + args)
 	require.Contains(t, string(read(t, dir, "book")), "\nann,Ann Lee,80.0,")

@@ -1,6 +1,7 @@
 package course
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"os"
@@ -18,18 +19,30 @@ import (
 type Weight struct {
 	Name    string // for example "2A", "own.3" or "exam"
 	Percent float64
+
+	// IsReplacement is true if a student may hand in this assignment instead of the one before it in the
+	// list. Of the two, only the one that adds more to the grade counts.
+	IsReplacement bool
 }
 
-var weightCells = regexp.MustCompile(`(?m)\|\s*([\w.-]+)\s*\|\s*(\d+(?:\.\d+)?) ?%\s*\|\s*$`)
+// weightCells captures the name of an assignment and of its replacement, and then their two percentages.
+var weightCells = regexp.MustCompile(
+	`(?m)\|\s*([\w.-]+)(?: / ([\w.-]+))?\s*\|\s*(\d+(?:\.\d+)?) ?%(?: / (\d+(?:\.\d+)?) ?%)?\s*\|\s*$`)
 
 // Weights extracts the weights from a course timetable in Markdown, using the table rows that end in two
-// cells like "| 2A | 10 % |". It returns an error unless the weights add up to 100.
+// cells like "| 2A | 10 % |". A row that ends in "| own.3 / 2B | 12% / 8% |" offers 2B as a replacement for own.3,
+// and a replacement without a percentage of its own has the same weight. Weights returns an error unless the weights
+// add up to 100 without the replacements.
 func Weights(timetable string) (weights []Weight, err error) {
 	sum := 0.0
 	for _, m := range weightCells.FindAllStringSubmatch(timetable, -1) {
-		percent, _ := strconv.ParseFloat(m[2], 64) // the pattern matches only valid numbers
+		percent, _ := strconv.ParseFloat(m[3], 64) // the pattern matches only valid numbers
 		weights = append(weights, Weight{Name: m[1], Percent: percent})
 		sum += percent
+		if m[2] != "" {
+			percent, _ = strconv.ParseFloat(cmp.Or(m[4], m[3]), 64)
+			weights = append(weights, Weight{Name: m[2], Percent: percent, IsReplacement: true})
+		}
 	}
 	if sum < 99.99 || sum > 100.01 {
 		return nil, texts.Errorf(texts.WrongWeights, sum)
@@ -68,6 +81,7 @@ func Gradebook(class, dir string, weights []Weight, in lang.Language) (rows [][]
 		rows = append(rows, []string{student, names[i], ""})
 	}
 	grades := make([]float64, len(students))
+	added := map[int]float64{} // what the previous assignment has added to each grade
 	for _, w := range weights {
 		points, err := readPoints(filepath.Join(dir, w.Name+".csv"), students, note)
 		if err != nil {
@@ -94,7 +108,12 @@ func Gradebook(class, dir string, weights []Weight, in lang.Language) (rows [][]
 				note(texts.Decide, w.Name, student, filepath.Join(dir, decisionsFile))
 			}
 			if w.Percent > 0 { // held points that do not count must not hold the grade
-				grades[i] += points[i] * w.Percent / 100
+				share := points[i] * w.Percent / 100
+				if w.IsReplacement {
+					share = max(0, share-added[i])
+				}
+				grades[i] += share
+				added[i] = share
 			}
 			rows[1+i] = append(rows[1+i], cell)
 		}

@@ -51,6 +51,30 @@ func TestAGradebook(t *testing.T) {
 	require.ErrorContains(t, err, "add up to 99")
 }
 
+// Lab 2B can replace own.3, for less weight. Each student gets whichever of the two adds more to the grade, and never
+// both. The exam that follows counts in full.
+func TestTheBetterOfAStageAndItsReplacementCounts(t *testing.T) {
+	dir := t.TempDir()
+	require.NoError(t, os.CopyFS(dir, fstest.MapFS{
+		"class":     {Data: []byte("id\nstage\nlab\nboth\nstuck\nheld\n")},
+		"own.3.csv": {Data: []byte("stage,100\nboth,80\nstuck,20\nheld,?")},
+		"2B.csv":    {Data: []byte("lab,100\nboth,100\nstuck,90\nheld,100")},
+		"exam.csv":  {Data: []byte("stuck,50")},
+	}))
+	weights, err := Weights("| own.3 / 2B | 60% / 40% |\n| exam | 40% |")
+	require.NoError(t, err)
+
+	rows, _, err := Gradebook(filepath.Join(dir, "class"), dir, weights, lang.English)
+	require.NoError(t, err)
+	for i, want := range []string{"60.0", "40.0", "48.0", "56.0", "held"} {
+		require.Equal(t, want, rows[1+i][2], rows[1+i][0])
+	}
+
+	weights, err = Weights("| own.3 / 2B | 100% |")
+	require.NoError(t, err)
+	require.Equal(t, Weight{Name: "2B", Percent: 100, IsReplacement: true}, weights[1])
+}
+
 // gradeOfOneLab returns the grade and the notes for a course with one student, b01, and one assignment, 2A.
 func gradeOfOneLab(t *testing.T, graded, decisions string) (grade string, notes []string, err error) {
 	dir := t.TempDir()

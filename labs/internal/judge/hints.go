@@ -11,6 +11,9 @@ import (
 // broken. The others are about what happened in the run, because whatever is left in a minimized run probably matters.
 func (r *run) hints() []lang.Text {
 	hints := []lang.Text{ruleHints[r.failure.rule]}
+	if r.Stage == 1 && r.failure.rule == liveness {
+		hints[0] = respondHint // the usual hint is about messages between nodes
+	}
 	if slices.ContainsFunc(r.members, func(m *member) bool { return m.status.Snapshot > 0 }) {
 		hints = append(hints, snapshotHint)
 	}
@@ -25,6 +28,10 @@ func (r *run) hints() []lang.Text {
 }
 
 var (
+	respondHint = lang.Text{
+		EN: "Where does your code respond to this request? It has to write a \"respond\" line with the request's id, as in the first example in PROTOCOL.md. The starter code only logs the request.",
+		ZH: "你的程式碼在哪裡回應這個請求？節點要輸出一行respond，並帶上請求的id，寫法見PROTOCOL.md的第一個例子。起始程式碼收到請求後只會印出除錯資訊，不會回應。",
+	}
 	snapshotHint = lang.Text{
 		EN: "A node has a snapshot in this run. Is everything that applying an entry can change included in the snapshot, and restored from it? Does your code work when the snapshot has left the log empty?",
 		ZH: "這一遍測試中，有節點用到了快照。套用條目時可能改變的狀態，是不是每一項都存進了快照，也都從快照中恢復了？如果創建快照之後日誌空了，你的程式碼還正確嗎？",

@@ -73,7 +73,7 @@ var misbehaviors = map[string]misbehavior{
 			say("respond", node.Response{ID: e.Request.ID, Error: "todo"})
 		}
 	}},
-	"is silent":   {"1/put", "liveness", "received no response", func(node.Event, node.Start) {}},
+	"is silent":   {"1/put", "liveness", "still waiting for the result", func(node.Event, node.Start) {}},
 	"huge output": {"1/put", "the protocol", "more than 2 MiB", floods(os.Stdout)},
 	"huge log":    {"1/put", "bounds", "more than 64 MiB", floods(os.Stderr)},
 	"exits":       {"1/put", "the protocol", "exit status 3", func(node.Event, node.Start) { os.Exit(3) }},
@@ -192,6 +192,12 @@ func TestANodeIsToldWhatItDid(t *testing.T) {
 			require.NotEmpty(t, f.Hints[0].EN)
 		})
 	}
+}
+
+// The starter code responds to nothing, so this is the first failure that every student sees.
+func TestTheFirstFailureMentionsNoLaterStage(t *testing.T) {
+	f := try(t, "1/put", "is silent").Failure
+	require.NotRegexp(t, "majority|leader|lease|watch|message", fmt.Sprint(f.Meaning, f.Detail, f.Hints))
 }
 
 func TestANodeThatHangsIsKilled(t *testing.T) {

@@ -74,11 +74,12 @@ var (
 			ZH: "每個回應都要符合PROTOCOL.md的規定（書中§1.2）。",
 		},
 	}
+	// Every stage has this rule, so its meaning names no feature. The failure's detail says what did not happen.
 	liveness = &rule{
 		name: lang.Text{EN: "liveness", ZH: "活性"},
 		meaning: lang.Text{
-			EN: "When a majority is connected, a leader is soon elected, every request is answered, all nodes and watches catch up, and leases that are not renewed expire.",
-			ZH: "只要多數派彼此連通，叢集就要正常工作：很快選出Leader，回應每個請求，讓所有節點和watch追上進度，讓沒人續約的租約過期。",
+			EN: "Your program must not get stuck. Unless a fault prevents it, what the stage asks for has to happen in time.",
+			ZH: "程式不能卡住。只要沒有故障妨礙，本階段要求的事情就要及時完成。",
 		},
 	}
 	stability = &rule{
@@ -300,8 +301,8 @@ var (
 	}
 	eventsMissing = lang.Text{EN: "a watch is still missing events", ZH: "仍有watch沒有收齊變更"}
 	unanswered    = lang.Text{
-		EN: "The request %v received no response other than \"not_leader\" within %d ticks.\n%s",
-		ZH: "請求%v等了%d個tick，除了not_leader，沒有得到任何回應。\n%s",
+		EN: "The client sent %v, and was still waiting for the result after %d ticks.\n%s",
+		ZH: "客戶端發出了請求%v，等了%d個tick，仍然沒有得到結果。\n%s",
 	}
 	deposed = lang.Text{
 		EN: "The node lost its leadership of term %d, although it could always reach a majority. The statuses are now:\n%s",

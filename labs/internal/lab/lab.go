@@ -50,7 +50,10 @@ type Task struct {
 	// ID is the ID of the lab followed by a suffix, for example "2A.1".
 	ID string `json:"id"`
 
-	// Walks lists the walks to read first, such as "ch02-raft/book/2.1".
+	// Lessons lists the folders of the lessons to read first, such as "ch02-raft".
+	Lessons []string `json:"lessons"`
+
+	// Walks lists the walks that go into more detail, such as "ch02-raft/book/2.1".
 	Walks []string `json:"walks"`
 
 	// Functions lists the functions that the student writes.

@@ -17,12 +17,16 @@ import (
 // ReadmeFile returns the path of the lab's README in the given language.
 func (l Lab) ReadmeFile(in lang.Language) string { return in.Document(l.Folder + "/README") }
 
-// Reading returns the paths of the Markdown files to read before the task, in the given language.
-func (t Task) Reading(in lang.Language) (paths []string) {
-	for _, walk := range t.Walks {
-		paths = append(paths, path.Join(path.Dir(walk), in.String(), path.Base(walk)+".md"))
+// Reading returns the paths of the task's lessons and walks in the given language. Each path begins with root,
+// which may be empty.
+func (t Task) Reading(root string, in lang.Language) (lessons, walks []string) {
+	for _, lesson := range t.Lessons {
+		lessons = append(lessons, path.Join(root, lesson, in.Document("README")))
 	}
-	return paths
+	for _, walk := range t.Walks {
+		walks = append(walks, path.Join(root, path.Dir(walk), in.String(), path.Base(walk)+".md"))
+	}
+	return lessons, walks
 }
 
 // readTexts loads the lab's READMEs and fills in the titles and descriptions from them.

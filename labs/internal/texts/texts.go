@@ -8,6 +8,7 @@ package texts
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 
 	"insideetcd/ch01-intro/support/lang"
@@ -59,6 +60,31 @@ func Page(text string) string {
 	return strings.Join(lines, "\n")
 }
 
+// markup matches inline code, a link, or an asterisk that marks emphasis. It captures the text of the first two.
+var markup = regexp.MustCompile("`(.*?)`|\\[([^[]*?)]\\(.*?\\)|\\*")
+
+// Plain converts the Markdown of a task or a hint to text for a terminal. A table may be wider than the
+// page, so each of its rows becomes a paragraph, with a line of the form "heading: cell" for each cell.
+func Plain(markdown string) (text string) {
+	var headings []string // the first row of the current table
+	for line := range strings.Lines(markup.ReplaceAllString(markdown, "$1$2")) {
+		cells := strings.Split(strings.Trim(line, "| \n"), " | ")
+		switch {
+		case line[0] != '|':
+			headings = nil
+			text += line
+		case headings == nil:
+			headings = cells
+		case len(cells) == len(headings): // the row of dashes has no spaces, so it counts as a single cell
+			text = strings.TrimSpace(text) + "\n\n"
+			for i, cell := range cells {
+				text += headings[i] + ": " + cell + "\n"
+			}
+		}
+	}
+	return text
+}
+
 // These texts describe the commands and their flags.
 var (
 	Usage   = lang.Text{EN: "usage: go run ./labs COMMAND", ZH: "用法：go run ./labs 命令"}
@@ -72,7 +98,7 @@ var (
 		"list":   {EN: "list the labs and your progress", ZH: "列出所有實驗和你的進度"},
 		"doctor": {EN: "check this machine and the reference code", ZH: "檢查本地環境，確認參考實作能通過測試"},
 		"start":  {EN: "create a workspace for a lab, or for the track (own)", ZH: "為某個實驗或「自己動手做」系列（own）創建工作區"},
-		"next":   {EN: "show the next task and what to read for it", ZH: "顯示下一個任務，以及要先讀的導讀"},
+		"next":   {EN: "show the next task and what to read for it", ZH: "顯示下一個任務，以及要先讀哪一課"},
 		"check":  {EN: "run the tests and explain the first failure", ZH: "執行測試，並解釋第一個失敗的測試"},
 		"hint":   {EN: "get a hint for the task; repeat for more", ZH: "給出目前任務的提示，再次執行會更詳細"},
 		"trace":  {EN: "show the failed test step by step", ZH: "顯示失敗測試的執行軌跡"},
@@ -193,6 +219,7 @@ var (
 		ZH: "已為實驗%s「%s」創建工作區。接下來執行：\n\n  cd %s\n  go run ./labs check\n\n動手之前先讀%s。你要修改的檔案有：",
 	}
 	Read     = lang.Text{EN: "read", ZH: "閱讀"}
+	ForMore  = lang.Text{EN: "for more", ZH: "延伸閱讀"}
 	Write    = lang.Text{EN: "write", ZH: "實作"}
 	Then     = lang.Text{EN: "then", ZH: "然後"}
 	FuncIn   = lang.Text{EN: "%s in %s", ZH: "%s，位於%s"}

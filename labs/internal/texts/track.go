@@ -52,6 +52,10 @@ var (
 		EN: "\nFor hints on how to design the whole stage:\n  go run ./labs hint %s",
 		ZH: "\n查看整個階段的設計提示：\n  go run ./labs hint %s",
 	}
+	WayBack = lang.Text{
+		EN: "\nIf you cannot finish stage 3, labs can replace it and the later stages. See:\n  %s",
+		ZH: "\n如果做不完階段3，可以用實驗代替它和後面的階段，詳見：\n  %s",
+	}
 	ShowRoutine = lang.Text{EN: "also show events that changed nothing", ZH: "同時顯示沒有引起任何變化的事件"}
 
 	NoStage = lang.Text{

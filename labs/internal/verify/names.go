@@ -67,7 +67,8 @@ func (v Verifier) notInReadme(in lang.Language) (wrong []string) {
 	wanted := slices.Concat([]string{fmt.Sprintf(texts.Hours.In(in), l.Hours), l.Hidden.Test},
 		l.Mutants.Bugs, l.Mutants.Helpers)
 	for _, t := range l.Tasks {
-		wanted = append(wanted, t.Reading(in)...)
+		lessons, walks := t.Reading("../..", in)
+		wanted = slices.Concat(wanted, lessons, walks)
 	}
 
 	for _, text := range wanted {
