@@ -22,10 +22,14 @@ func (c *companion) game(p *page) {
 	}
 
 	// Encoding cannot fail, because the values consist of strings and numbers.
-	given, _ := json.Marshal(map[string]any{"levels": game.Levels, "words": game.Words, "paneWords": paneWords})
+	given, _ := json.Marshal(map[string]any{
+		"levels":     game.Levels,
+		"words":      game.Words,
+		"paneWords":  paneWords,
+		"playground": playgroundTitle,
+	})
 
-	p.Tab = "game"
-	p.Title = game.Words["title"].In(p.In)
+	p.Tab, p.Title = "game", game.Words["title"].In(p.In)
 	p.Modules = []string{"game.js"}
 	p.Content = map[string]any{"Given": string(translate(given, p.In)), "Changes": changes}
 	p.render(http.StatusOK, "game")

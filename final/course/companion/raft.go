@@ -57,7 +57,6 @@ func (c *companion) playground(p *page) {
 	pane := newPane(p)
 	c.offerScripts(p, pane, scenario.Names())
 
-	p.Tab = "playground"
 	p.Title = playgroundTitle.In(p.In)
 	p.Modules = []string{"player.js"}
 	p.Content = pane

@@ -29,6 +29,9 @@ type book struct {
 	functions     []note // the notes on etcd's functions and their phases
 }
 
+// Walks returns the lessons and the walks. The navigation bar lists the lessons among them.
+func (p *page) Walks() []walk.Walk { return p.book.walks }
+
 // readBridge returns the rows of the bridge that can be read. Some are out of date in a lab's workspace.
 func readBridge(project fs.FS) walk.Bridge {
 	if project == nil {
@@ -171,6 +174,7 @@ func (c *companion) read(p *page, at int, text string) {
 		r.Parts = append(r.Parts, c.part(p, w, english, i, chunk))
 	}
 	if w.IsLesson() {
+		p.Tab = "lessons"
 		r.Duration, r.Parts = r.Parts[0].HTML, r.Parts[1:]
 		c.insertExcerpts(p, &r, english)
 	} else if files := p.needEtcd(); files != nil {

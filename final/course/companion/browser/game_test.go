@@ -21,10 +21,10 @@ func (b *tab) openGame(query string) {
 func (b *tab) win(level game.Level) {
 	moves := strings.Split(level.Solution, "-")
 	for _, move := range moves {
-		b.waitFor(`!$(".advice")?.textContent.includes("start over.")`) // a solution has no dead end
+		b.waitFor(`!$(".advice")?.textContent.includes("start again.")`) // a solution has no dead end
 		b.click(".moves [aria-disabled=false][data-move=" + move + "]")
 	}
-	b.click("#readBack")
+	b.click("#read")
 	assert.Contains(b.t, b.text("[data-phase=won] h2"), fmt.Sprintf("in %d moves", len(moves)))
 	b.waitFor(`$(".receipt") && $(".request.stale") && $(".levels .primary").textContent.includes("★")`)
 	assert.Zero(b.t, b.overflow())
@@ -83,7 +83,8 @@ func TestACaptionWaitsForItsEvent(t *testing.T) {
 	b := newGameTab(t)
 	b.openGame("level=election&moves=write1")
 	b.allowMotion()
-	assert.Equal(t, "Let S1 and S2 talk…", eval[string](b, `($("[data-move=talk12]").click(), $(".sentence").textContent)`))
+	caption := eval[string](b, `($("[data-move=talk12]").click(), $(".sentence").textContent)`)
+	assert.Equal(t, "Exchange messages between S1 and S2…", caption)
 	b.waitSentence("The client gets its answer")
 }
 
@@ -124,10 +125,94 @@ func TestDeadEndsArePointedOut(t *testing.T) {
 	b.openGame("level=election&moves=write1-timer2-talk12")
 	assert.Contains(t, b.text(".advice"), "never got an OK")
 
-	for _, level := range []string{"disk", "twice", "figure8"} {
+	for _, level := range []string{"disk", "twice"} {
 		b.openGame("level=" + level + "&moves=write1-talk12")
-		assert.Contains(t, b.text(".advice"), "safely on a majority", level)
+		assert.Contains(t, b.text(".advice"), "before this bug could do any harm", level)
 	}
+
+	// This level teaches that a majority is not enough, so its advice must name the condition.
+	b.openGame("level=figure8&moves=write1-talk12")
+	assert.Contains(t, b.text(".advice"), "only because it reached a majority in its own term")
+}
+
+// A disabled button gives its reason as a tooltip, which a screen reader uses as the button's description. Pressing
+// the button makes no move, and shows the reason until the next move.
+func TestADisabledButtonSaysWhy(t *testing.T) {
+	testenv.Long(t)
+	b := newGameTab(t)
+	for _, c := range []struct{ level, moves, button, want string }{
+		{"figure8", "", "#undo", "You have not made a move yet."},
+		{"figure8", "", "[data-move=write2]", "Only a leader can do this, and S2 is not one."},
+		{"figure8", "", "[data-move=timer1]", "S1 believes that it is the leader"},
+		{"figure8", "write1", "[data-move=write1]", "Writes left: 0"},
+		{"figure8", "write1", "[data-move=vote12]", "No messages for this move"},
+		{"figure8", "timer3", "[data-move=beat13]", "S1 is the leader of term 1, but S3 is in term 2."},
+		{"disk", "stall2", "[data-move=stall2]", "S2's disk is stalled."},
+		{"disk", "stall2-write1-talk12", "[data-move=timer2]", "S2's disk is stalled."},
+		{"half", "", "[data-move=heal]", "The network is not split"},
+		{"half", "split12", "[data-move=split13]", "The network is already split."},
+	} {
+		b.openGame("level=" + c.level + "&moves=" + c.moves)
+		before := b.address()
+		b.click(c.button + "[aria-disabled=true]")
+		assert.Contains(t, b.text(".desk [role=status]"), c.want)
+		assert.Contains(t, eval[string](b, `document.activeElement.title`), c.want)
+		assert.Equal(t, before, b.address())
+	}
+
+	b.click("#undo")
+	assert.Contains(t, b.text(".desk [role=status]"), "Time stands still")
+}
+
+// A heading names a kind of move without any placeholder, and a button's tooltip describes its whole move.
+func TestTheMovesHaveHeadingsAndNames(t *testing.T) {
+	testenv.Long(t)
+	b := newGameTab(t)
+	b.openGame("level=figure8")
+	assert.Equal(t, "Crash the receiver during a copy", b.text(".moves div:last-child span"))
+	assert.Equal(t, "Start an election at S2", eval[string](b, `$("[data-move=timer2]").title`))
+
+	b.open("/zh-CN/game?level=figure8")
+	assert.NotRegexp(t, `[][{}…]|undefined`, b.text(".moves"))
+}
+
+// After a move on a phone, the whole picture and Undo must be on the screen, and the buttons must begin below the
+// picture. Only the shorter screen may make the player scroll through the buttons.
+func TestEveryLevelFitsAPhone(t *testing.T) {
+	testenv.Long(t)
+	b := newGameTab(t)
+	edge := func(selector, side string) int64 {
+		return eval[int64](b, fmt.Sprintf(`Math.round($(%q).getBoundingClientRect().%s) + 0`, selector, side))
+	}
+
+	for _, level := range game.Levels {
+		b.openGame("level=" + level.ID)
+		firstMove, _, _ := strings.Cut(level.Solution, "-")
+		for _, screen := range []struct{ width, height int64 }{{390, 844}, {360, 640}} {
+			name := fmt.Sprint(level.ID, screen)
+			b.resize(screen.width, screen.height)
+			b.click("[data-move=" + firstMove + "]")
+
+			assert.GreaterOrEqual(t, edge(".sentence", "top"), int64(0), name)
+			assert.LessOrEqual(t, edge(".stage", "bottom"), edge(".desk", "top"), name)
+			assert.LessOrEqual(t, edge("#undo", "bottom"), screen.height, name)
+			assert.LessOrEqual(t, edge(".moves", "bottom"), screen.height, name)
+			if screen.height > 800 {
+				assert.LessOrEqual(t, edge(".moves div:last-child", "bottom"), screen.height, name)
+			}
+			assert.Zero(t, eval[int](b, `$(".moves").scrollWidth - $(".moves").clientWidth`), name)
+			assert.Empty(t, b.overlaps(".stage text"), name)
+			b.click("#undo")
+		}
+	}
+}
+
+func TestTheGameLeadsToThePlayground(t *testing.T) {
+	testenv.Long(t)
+	b := newGameTab(t)
+	b.openGame("level=election")
+	b.click("#playground")
+	b.waitFor(`$(".playground .stage text")`)
 }
 
 // A link with a valid solution opens the level as won. A damaged link shows a warning, and the game remains

@@ -171,6 +171,21 @@ func TestTheTopBarTakesOneRow(t *testing.T) {
 	}
 }
 
+// The top bar lists the nine lessons, and marks the one that is being read.
+func TestTheTopBarLeadsToEveryLesson(t *testing.T) {
+	b := newTab(t, pages)
+	b.resize(360, 640)
+	b.open("/zh-CN/contents")
+	b.click("#lessons summary")
+	assert.Equal(t, 9, eval[int](b, `$$("#lessons a").length`))
+	assert.Zero(t, b.overflow())
+	assert.Empty(t, b.findings())
+
+	b.click("#lessons a:nth-child(3)")
+	b.waitFor(`$("main").dataset.walk === "3" && $("#lessons summary[aria-current]")`)
+	assert.Equal(t, b.text("main h1"), b.text("#lessons a[aria-current]"))
+}
+
 // At the top of the walk there is no code to show, so the picture reaches the bottom of the window. The code pane
 // appears at the first stop.
 func TestAnEmptyCodePaneTakesNoRoom(t *testing.T) {

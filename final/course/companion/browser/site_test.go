@@ -51,7 +51,8 @@ func TestTheSite(t *testing.T) {
 		TestALongRunContinuesToItsLimit,
 		TestTheHandleDragsACompaction, TestPresentationModeShowsOnlyThePicture, TestAWalkCanBeReadWithoutJavaScript,
 		TestTheContentsMarkTheCurrentAndTheFinishedPages, TestTheContentsAreAPageWithoutJavaScript,
-		TestWinningTheFirstAndTheLastLevel, TestLinksToSolutions,
+		TestWinningTheFirstAndTheLastLevel, TestLinksToSolutions, TestTheGameLeadsToThePlayground,
+		TestTheTopBarLeadsToEveryLesson,
 		TestBuildsWithAndWithoutABugShareAPage,
 	} {
 		t.Run(path.Ext(runtime.FuncForPC(reflect.ValueOf(test).Pointer()).Name())[1:], test)

@@ -384,8 +384,7 @@ var Levels = []Level{
 			ZH: "只有自己任期的條目，Leader才能靠計算副本數來提交。",
 		},
 		Opening: lang.Text{
-			EN: "Voters prefer the log whose last entry has the later term. " +
-				"A node that crashes in mid-copy keeps only the first new entry.",
+			EN: "Voters prefer the log that ends in the later term. A crash during a copy leaves only the first new entry.",
 			ZH: "投票時，最後一個條目的任期越大，日誌就越新。複製到一半當機的節點，只會留下第一個新條目。",
 		},
 		Hints: [2]lang.Text{{
@@ -393,9 +392,8 @@ var Levels = []Level{
 				"An old leader can campaign once it has heard of a later term.",
 			ZH: "讓x=2只留在S1上。只傳選票，先讓S3當選，再讓S1重新當選（舊Leader得知新任期之後才能參選）。",
 		}, {
-			EN: "Crash S2 in mid-copy, so that it gets x=2 but nothing from term 3. " +
-				"Heartbeats tell S1 about the copy. " +
-				"After the OK, elect S3.",
+			EN: "Crash S2 during a copy, so that it gets x=2 but nothing from term 3. " +
+				"Heartbeats tell S1 about the copy. After the OK, elect S3.",
 			ZH: "讓S2複製到一半當機，它就只有x=2，沒有任期3的條目。再用心跳讓S1得知這份副本。收到「ok」之後，讓S3當選。",
 		}},
 		Stopped: lang.Text{
@@ -404,7 +402,7 @@ var Levels = []Level{
 		},
 		Why: lang.Text{
 			EN: "Even on a majority, an old entry can be overwritten by a node whose last entry has a later term. " +
-				"Once an entry of the leader's own term is on a majority, no such node can win, and all before it is safe.",
+				"Once an entry of the leader's own term is on a majority, no such node can win, so the old entry is safe too.",
 			ZH: "舊任期的條目即使存在於多數節點上，也可能被最後條目任期更大的節點覆蓋。等Leader自己任期的條目也到了多數節點上，那樣的節點就無法當選，之前的條目才算安全。",
 		},
 	},

@@ -2,21 +2,20 @@ package game
 
 import "insideetcd/ch01-intro/support/lang"
 
-// Words holds the labels and messages of the game. The page's scripts replace each {} with a value.
+// Words holds the labels and messages of the game. The page's scripts replace each {} with a value. Words
+// that the game shares with the animated picture, such as "Undo", are in paneWords in package companion.
 var Words = map[string]lang.Text{
 	"title":      {EN: "Lose a write", ZH: "弄丟一次寫入"},
 	"level":      {EN: "Level {}: {}", ZH: "第{}關：{}"},
 	"removed":    {EN: "We took just this rule out of the real code:", ZH: "我們從真實的程式碼中只拿掉了這條規則："},
 	"restored":   {EN: "The rule is back:", ZH: "規則已經恢復："},
 	"score":      {EN: "Moves: {} · Par: {}", ZH: "已走{}步 · 目標{}步"},
-	"writesLeft": {EN: "Writes left: {}", ZH: "還能寫入{}次"},
+	"writesLeft": {EN: "Writes left: {}", ZH: "剩餘寫入次數：{}"},
 	"best":       {EN: "Your best: {}", ZH: "最少：{}步"},
 	"help": {
 		EN: "Time stands still between your moves. Messages wait until you let them through.",
 		ZH: "你不動，時間就不動。訊息要等你放行才會送達。",
 	},
-	"takeBack":    {EN: "Undo", ZH: "退回一步"},
-	"again":       {EN: "Start over", ZH: "重新開始"},
 	"askHint":     {EN: "Hint ({} left)", ZH: "提示（還有{}個）"},
 	"solution":    {EN: "From the start:", ZH: "從頭開始："},
 	"compiling":   {EN: "Compiling Raft…", ZH: "正在編譯Raft……"},
@@ -28,47 +27,60 @@ var Words = map[string]lang.Text{
 	},
 	"halted": {
 		EN: "Without its rule, Raft cannot keep running after that move, so it was undone. Try another.",
-		ZH: "少了規則的Raft在這一步之後無法繼續執行，所以這一步已經退回。請換一步試試。",
+		ZH: "少了規則的Raft在這一步之後無法繼續執行，所以這一步已經撤銷。請換一步試試。",
 	},
-	"noMoves": {EN: "You are out of moves. Undo, or start over.", ZH: "已經無步可走，請退回或重新開始。"},
+	"noMoves": {EN: "You are out of moves. Undo, or start again.", ZH: "已經無步可走，請撤銷或重新開始。"},
 	"overPar": {
-		EN: "Stuck? You can undo, start over, or take a hint.",
-		ZH: "卡住了嗎？可以退回、重新開始，或看看提示。",
+		EN: "Stuck? You can undo, start again, or take a hint.",
+		ZH: "卡住了嗎？可以撤銷、重新開始，或看看提示。",
 	},
 	"tooSafe": {
-		EN: "Your last write is on every disk, so it can no longer be lost. Undo, or start over.",
-		ZH: "你的最後一次寫入已經存進每個磁碟，丟不掉了。請退回或重新開始。",
+		EN: "Your last write is on every disk, so it can no longer be lost. Undo, or start again.",
+		ZH: "你的最後一次寫入已經存進每個磁碟，丟不掉了。請撤銷或重新開始。",
 	},
 	"onMajority": {
-		EN: "Your write is safely on a majority of the disks, where this bug cannot reach it. Undo, or start over.",
-		ZH: "你的寫入已經穩穩地存進多數節點的磁碟，這個缺陷傷不到它了。請退回或重新開始。",
+		EN: "A majority saved your write before this bug could do any harm, so it is safe now. Undo, or start again.",
+		ZH: "這個缺陷還沒來得及起作用，多數節點就存好了你的寫入，它丟不掉了。請撤銷或重新開始。",
+	},
+	"inItsOwnTerm": {
+		EN: "Your write is safe only because it reached a majority in its own term. Undo, and get it there in a later term.",
+		ZH: "這次寫入在自己的任期內就複製到了多數節點，所以才丟不掉。撤銷幾步，等換了任期再複製。",
 	},
 	"tooEarly": {
-		EN: "Your last write has disappeared, but it never got an OK, so no promise was broken. Undo, or start over.",
-		ZH: "你的最後一次寫入不見了，但它從未得到「ok」，所以不算數。請退回或重新開始。",
+		EN: "Your last write has disappeared, but it never got an OK, so no promise was broken. Undo, or start again.",
+		ZH: "你的最後一次寫入不見了，但它從未得到「ok」，所以不算數。請撤銷或重新開始。",
 	},
 	"cracked": {
 		EN: "Something has cracked, but no read would show it yet: {}",
 		ZH: "已經出現裂痕，但客戶端還讀不到錯誤的值：{}",
 	},
 
-	"move write":   {EN: "Write to {}", ZH: "向{}寫入"},
-	"move read":    {EN: "Read from {}", ZH: "從{}讀取"},
-	"move timer":   {EN: "Start an election at {}", ZH: "讓{}發起選舉"},
-	"move crash":   {EN: "Crash and restart {}", ZH: "讓{}當機並重啟"},
-	"move stall":   {EN: "Stall {}'s disk", ZH: "卡住{}的磁碟"},
-	"move split":   {EN: "Split {} and {} from the rest", ZH: "把{}和{}隔到一邊"},
+	// These name the moves. Without the parts in brackets, they are the headings above the buttons.
+	"move write":   {EN: "Send a write[ to {}]", ZH: "[向{}]發送寫請求"},
+	"move read":    {EN: "Send a read[ to {}]", ZH: "[向{}]發送讀請求"},
+	"move timer":   {EN: "Start an election[ at {}]", ZH: "[讓{}]發起選舉"},
+	"move crash":   {EN: "Crash and restart[ {}]", ZH: "[讓{}]當機並重啟"},
+	"move stall":   {EN: "Stall the disk[ of {}]", ZH: "卡住[{}的]磁碟"},
+	"move split":   {EN: "Split the network[ to cut off {} and {}]", ZH: "切斷網路[，把{}和{}隔到一邊]"},
 	"move heal":    {EN: "Repair the network", ZH: "恢復網路"},
 	"move all":     {EN: "Let everyone talk", ZH: "放行所有訊息"},
-	"move deliver": {EN: "Deliver {} → {}", ZH: "單向送達：{} → {}"},
-	"move drop":    {EN: "Drop {} → {}", ZH: "丟棄訊息：{} → {}"},
-	"move talk":    {EN: "Let {} and {} talk", ZH: "讓{}和{}通訊"},
-	"move vote":    {EN: "Only votes: {} ↔ {}", ZH: "只傳選票：{} ↔ {}"},
-	"move beat":    {EN: "Heartbeat: {} → {}", ZH: "只傳心跳：{} → {}"},
-	"move tear":    {EN: "Copy from {}, crash {} midway", ZH: "從{}複製到一半，讓{}當機"},
+	"move deliver": {EN: "Deliver messages[ from {} to {}]", ZH: "單向放行[{}發給{}的]訊息"},
+	"move drop":    {EN: "Drop messages[ from {} to {}]", ZH: "丟棄[{}發給{}的]訊息"},
+	"move talk":    {EN: "Exchange messages[ between {} and {}]", ZH: "[讓{}和{}]互相通訊"},
+	"move vote":    {EN: "Pass only votes[ between {} and {}]", ZH: "[在{}和{}之間]只傳選票"},
+	"move beat":    {EN: "Send a heartbeat[ from {} to {}]", ZH: "[讓{}向{}]發送心跳"},
+	"move tear":    {EN: "Crash the receiver during a copy[ from {} to {}]", ZH: "[{}向{}]複製到一半時，讓接收方當機"},
+
+	// These say why a button is disabled.
+	"notLeader": {EN: "Only a leader can do this, and {} is not one.", ZH: "只有Leader才能這樣做，而{}不是Leader。"},
+	"isLeader":  {EN: "{} believes that it is the leader, so it will not start an election.", ZH: "{}認為自己就是Leader，不會發起選舉。"},
+	"noMessage": {EN: "No messages for this move are waiting to be delivered.", ZH: "現在沒有這樣的訊息在等待放行。"},
+	"otherTerm": {EN: "{} is the leader of term {}, but {} is in term {}.", ZH: "{}是任期{}的Leader，而{}處於任期{}。"},
+	"isSplit":   {EN: "The network is already split. Repair it first.", ZH: "網路已經切斷了，要先恢復才能再切。"},
+	"notSplit":  {EN: "The network is not split, so there is nothing to repair.", ZH: "網路是通的，不需要恢復。"},
+	"noUndo":    {EN: "You have not made a move yet.", ZH: "你還一步都沒走。"},
 
 	"termKey":     {EN: "t1, t2…: terms of office", ZH: "t1、t2……是任期"},
-	"has":         {EN: "got it", ZH: "收到"},
 	"stalled":     {EN: "{}'s disk is stalled.", ZH: "{}的磁碟卡住了。"},
 	"restarted":   {EN: "{} crashes and restarts.", ZH: "{}當機後重啟。"},
 	"elected":     {EN: "{} wins term {}, and marks it with an empty entry.", ZH: "{}當選任期{}的Leader，並追加一個空條目。"},
@@ -89,10 +101,9 @@ var Words = map[string]lang.Text{
 	"impossible":  {EN: "This move is no longer possible.", ZH: "這一步已經走不通了。"},
 	"epilogue":    {EN: "The client reads x, and the nodes exchange what they need to answer…", ZH: "客戶端讀取x，節點為此互相通訊……"},
 
-	"ready":    {EN: "The damage is done. Will the client notice?", ZH: "破壞已經造成了。客戶端會發現嗎？"},
-	"readBack": {EN: "Read x", ZH: "讀取x"},
-	"won":      {EN: "You broke Raft in {} moves.", ZH: "你用{}步攻破了Raft。"},
-	"watched":  {EN: "This solution breaks Raft in {} moves.", ZH: "這個走法用{}步攻破了Raft。"},
+	"ready":   {EN: "The damage is done. Will the client notice?", ZH: "破壞已經造成了。客戶端會發現嗎？"},
+	"won":     {EN: "You broke Raft in {} moves.", ZH: "你用{}步攻破了Raft。"},
+	"watched": {EN: "This solution breaks Raft in {} moves.", ZH: "這個走法用{}步攻破了Raft。"},
 	"harm": {
 		EN: "{} said OK to x={}. Afterward, {} told the client that x is {}.",
 		ZH: "{}已經確認了x={}，之後{}卻告訴客戶端x是{}。",
@@ -117,7 +128,6 @@ var Words = map[string]lang.Text{
 	"tryIt":     {EN: "Try it yourself", ZH: "自己試試"},
 	"share":     {EN: "Share your solution", ZH: "分享你的走法"},
 	"boast":     {EN: "I broke Raft in {} moves: {}", ZH: "我用{}步攻破了Raft：{}"},
-	"copied":    {EN: "Copied", ZH: "已複製"},
 
 	"end":     {EN: "Finish the game", ZH: "結束遊戲"},
 	"tally":   {EN: "You have broken Raft in {} of {} ways.", ZH: "你已經用{}種方法攻破了Raft，一共有{}種。"},

@@ -206,6 +206,7 @@ async function play(moves) {
     isWatching: false,
     loading: null,
     menu: null,
+    obstacle: "",
     problem: "",
     boast: "",
   });
@@ -306,6 +307,7 @@ const on = {
     });
   },
   hint: () => update({ hints: state.hints + 1 }),
+  explain: obstacle => update({ obstacle }),
   menu: menu => update({ menu }),
 };
 

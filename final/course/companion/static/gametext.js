@@ -9,7 +9,8 @@ import { nameOf } from "./raftrun.js";
 const given = JSON.parse($("main").dataset.given);
 
 // levels lists the levels of the game. See the type Level in package game for their fields.
-export const { levels } = given;
+// playground is the title of the page on which the reader can experiment without a goal.
+export const { levels, playground } = given;
 
 export function say(key, ...values) {
   const text = given.words[key] ?? given.paneWords[key];
@@ -20,10 +21,29 @@ export function say(key, ...values) {
 export const verbOf = move => move.replace(/\d/g, "");
 export const nodesOf = move => (move.match(/\d/g) ?? []).map(Number);
 
-// labelOf returns the text of a move's button. A pair such as "S1 → S2" stays on one line.
-export function labelOf(move) {
-  const text = say("move " + verbOf(move), ...nodesOf(move).map(nameOf));
-  return text.replace(/ ([→↔]) /, "\u00a0$1\u00a0");
+// labelOf describes a move, as in "Start an election at S2". headingOf leaves out the nodes, whose
+// part of the text is in brackets.
+export const labelOf = move =>
+  say("move " + verbOf(move), ...nodesOf(move).map(nameOf)).replace(/[[\]]/g, "");
+export const headingOf = verb => say("move " + verb).replace(/\[.*?\]/g, "");
+
+// obstacleTo says why a move is not possible at the end of a run. It returns "" for a legal move.
+// The simulator decides which moves are legal; see legalMoves in package game.
+export function obstacleTo(move, run) {
+  if (!run.legal) return say("noMoves");
+  if (run.legal.includes(move)) return "";
+
+  const verb = verbOf(move);
+  const { nodes } = run.steps.at(-1);
+  const [a, b] = nodesOf(move).map(id => ({ ...nodes[id - 1], name: nameOf(id) }));
+  const needsLeader = ["write", "read", "beat", "tear"].includes(verb);
+  if (needsLeader && a.role !== "leader") return say("notLeader", a.name);
+  if (verb === "write") return say("writesLeft", 0);
+  if (needsLeader && a.term !== b.term) return say("otherTerm", a.name, a.term, b.name, b.term);
+  if (verb === "timer" && a.role === "leader") return say("isLeader", a.name);
+  if (verb === "timer" || verb === "stall") return say("stalled", a.name);
+  if (verb === "split") return say("isSplit");
+  return say(verb === "heal" ? "notSplit" : "noMessage");
 }
 
 // describeVote explains a node's reply to a request for its vote.

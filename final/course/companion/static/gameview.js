@@ -5,7 +5,8 @@
 
 import { html, useLayoutEffect, useRef } from "./vendor/preact-htm.js";
 import { classes, range } from "./draw.js";
-import { labelOf, levels, nodesOf, say, verbOf } from "./gametext.js";
+import { headingOf, labelOf, nodesOf, obstacleTo, verbOf } from "./gametext.js";
+import { levels, playground, say } from "./gametext.js";
 import { $ } from "./page.js";
 import { Key } from "./raftpane.js";
 import { nameOf } from "./raftrun.js";
@@ -108,7 +109,8 @@ function adviceOn({ run, level, moves, isMoving }) {
     if (copies.every(entry => entry?.synced)) return "tooSafe";
     if (!copies.some(Boolean) && run.breaks < 0) return "tooEarly";
   }
-  if (run.isSafe) return "onMajority";
+  // The point of Figure 8 is that a majority alone does not make a write safe.
+  if (run.isSafe) return level.ID === "figure8" ? "inItsOwnTerm" : "onMajority";
   if (moves.length > solutionOf(level).length + 2 && run.breaks < 0) return "overPar";
   return run.breaks >= 0 ? "cracked" : "help";
 }
@@ -140,42 +142,59 @@ function movesWith(verb, size) {
   return signs[verb] ? ids.flatMap(pairsWith) : ids.map(id => verb + id);
 }
 
+// Action is a button that is disabled if there is an obstacle, which is a sentence that says why.
+// The sentence is the button's tooltip, and its description for a screen reader. A touch screen has
+// no tooltips, so pressing the disabled button shows the sentence too.
+function Action({ obstacle, title, action, on, ...attributes }) {
+  return html`
+    <button
+      title=${obstacle || title}
+      aria-disabled=${Boolean(obstacle)}
+      onclick=${() => (obstacle ? on.explain(obstacle) : action())}
+      ...${attributes}
+    />
+  `;
+}
+
 // Moves has a button for every move. Those that are not legal now are dimmed instead of removed, so
 // that no button changes its place or loses the focus.
 function Moves(props) {
-  const { run, level, moves, on } = props;
+  const { run, level, moves, obstacle, on } = props;
   const advice = adviceOn(props);
   const stalls = stalledAfter(moves).map(id => say("stalled", nameOf(id)));
 
-  function drawMove(move) {
-    const isLegal = Boolean(run.legal?.includes(move));
-    const names = nodesOf(move).map(nameOf);
-    return html`
-      <button
-        data-move=${move}
-        title=${labelOf(move)}
-        aria-disabled=${!isLegal}
-        onclick=${() => isLegal && on.move(move)}
-      >
-        ${names.join(signs[verbOf(move)]) || labelOf(move)}
-      </button>
-    `;
-  }
+  const drawMove = move => html`
+    <${Action}
+      data-move=${move}
+      title=${labelOf(move)}
+      obstacle=${obstacleTo(move, run)}
+      action=${() => on.move(move)}
+      on=${on}
+    >
+      ${nodesOf(move).map(nameOf).join(signs[verbOf(move)]) || labelOf(move)}
+    <//>
+  `;
 
   function drawVerb(verb) {
     const all = movesWith(verb, run.lanes.length);
     return html`
-      <div>
-        <span>${all.length > 1 && say("move " + verb, "…", "…")}</span>
+      <div role="group" aria-label=${headingOf(verb)}>
+        <span>${all.length > 1 && headingOf(verb)}</span>
         ${all.map(drawMove)}
       </div>
     `;
   }
 
   return html`
-    <p class=${advice === "help" ? "quiet" : "advice"}>
-      ${say(advice, run.steps[run.breaks]?.sentence)} <b>${stalls.join(" ")}</b>
-    </p>
+    <header>
+      <p class=${obstacle || advice !== "help" ? "advice" : "quiet"} role="status">
+        ${obstacle ||
+        html`${say(advice, run.steps[run.breaks]?.sentence)} <b>${stalls.join(" ")}</b>`}
+      </p>
+      <${Action} id="undo" obstacle=${!moves.length && say("noUndo")} action=${on.undo} on=${on}>
+        ${say("undoLast")}
+      <//>
+    </header>
     <div class="moves">${level.Verbs.split(" ").map(drawVerb)}</div>
   `;
 }
@@ -218,7 +237,7 @@ function Outcome({ run, level, phase, moves, count, isWatching, boast, isCopied,
   if (phase === "ready") {
     return html`
       <h2>${say("ready")}</h2>
-      <div class="row">${button("readBack", on.read, "primary")}</div>
+      <div class="row">${button("read", on.read, "primary")}</div>
     `;
   }
   if (phase === "stopped") {
@@ -243,7 +262,7 @@ function Outcome({ run, level, phase, moves, count, isWatching, boast, isCopied,
           ${(!next || levels.every(bestOf)) && !isWon && button("end", on.end, !next && "primary")}
           ${!isWon && html`<a class="button" href=${lesson}>${say("lesson")}</a>`}
           ${isWatching ? button("tryIt", on.restart) : button("share", on.share)}
-          <span role="status">${boast && isCopied && say("copied")}</span>
+          <span role="status">${boast && isCopied && $("#page-words").dataset.copied}</span>
         </div>
         ${boast && html`<p class="boast">${boast}</p>`}
       </div>
@@ -292,7 +311,7 @@ function Receipt({ lost, read }) {
   `;
 }
 
-// Notes shows the score, the hints, and the moves so far.
+// Notes shows the hints, the score and the moves so far, and leads to the playground.
 function Notes({ run, level, phase, moves, count, hints, bestOf, on }) {
   const solution = solutionOf(level);
   const recipe = [say("solution"), ...solution.map((move, i) => `${i + 1}. ${labelOf(move)}`)];
@@ -315,11 +334,12 @@ function Notes({ run, level, phase, moves, count, hints, bestOf, on }) {
   return html`
     <section class="notes">
       <div class="row">
-        <button id="undo" disabled=${!moves.length} onclick=${on.undo}>${say("takeBack")}</button>
-        <button id="again" disabled=${!moves.length} onclick=${on.restart}>${say("again")}</button>
-        <button id="hint" disabled=${!hintsLeft || !isPlaying} onclick=${on.hint}>
+        <button id="again" onclick=${on.restart}>${say("reset")}</button>
+        ${isPlaying &&
+        html`<button id="hint" disabled=${!hintsLeft} onclick=${on.hint}>
           ${say("askHint", hintsLeft)}
-        </button>
+        </button>`}
+        <a id="playground" class="push" href=${linkTo(top + "playground")}>${playground}</a>
       </div>
       <div class="tip" aria-live="polite">
         ${isPlaying && shownHints.map(hint => html`<p>${hint}</p>`)}

@@ -241,7 +241,7 @@ function layoutPhone(width, height, props) {
   else if (props.run.hasClient) boxes.client = { ...band, port: { x: 20, y: 8 } };
 
   if (props.isPlayground) {
-    const top = height * 0.6;
+    const top = Math.max(height * 0.6, 236); // In a lower ring, the nodes would touch.
     return { ...boxes, ring: ringAbove(top), logs: below(top) };
   }
   if (!isAboutLogs(props)) return { ...boxes, ring: ringAbove(height) };
