@@ -7,6 +7,7 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"os"
 	"os/exec"
 	"os/signal"
@@ -32,6 +33,12 @@ var (
 	drillsHowTo = lang.Text{
 		EN: "Start one with: %s ./final/cmd/cluster drill writes-fail -open",
 		ZH: "開始演練：%s ./final/cmd/cluster drill writes-fail -open",
+	}
+	anyDrill    = lang.Text{EN: "One of these, without its name", ZH: "隨機抽一個，復盤時才揭曉"}
+	needsStrace = lang.Text{
+		EN: "this drill needs Linux and strace 5.3 or later, which must be allowed to trace a process; " +
+			"install strace, or choose another drill",
+		ZH: "這個演練需要Linux和5.3以上的strace，而且系統要允許它追蹤行程；請安裝strace，或者換一個演練",
 	}
 	noSuchDrill = lang.Text{EN: "there is no drill %q", ZH: "沒有%q這個演練"}
 	needsUnix   = lang.Text{
@@ -87,12 +94,16 @@ so adapt its commands. Follow the drill in a browser:
 	drillNews      = lang.Text{EN: "%s (shop: %s)", ZH: "%s（網店：%s）"}
 	harm           = lang.Text{EN: "✕ Warning: %s", ZH: "✕ 注意：%s"}
 	nthHint        = lang.Text{EN: "Hint %d of 3: %s", ZH: "提示%d/3：%s"}
-	postmortem     = lang.Text{EN: "Postmortem", ZH: "事故復盤"}
+	postmortem     = lang.Text{EN: "Postmortem: %s", ZH: "事故復盤：%s"}
 	furtherReading = lang.Text{
 		EN: "The lessons:      %s, %s\nA public report:  %s\nA model solution: final/course/drill/incident/solutions/%s.sh",
 		ZH: "相關章節：%s、%s\n真實案例：%s\n參考答案：final/course/drill/incident/solutions/%s.sh",
 	}
 )
+
+// drillPort is the default for -port. It is not etcd's usual port, because the cluster that serves the lesson may
+// still be running there.
+const drillPort = 5379
 
 // runDrill implements the drill subcommand.
 func runDrill(ctx context.Context, args []string, in io.Reader, out io.Writer) error {
@@ -100,13 +111,13 @@ func runDrill(ctx context.Context, args []string, in io.Reader, out io.Writer) e
 	if len(args) > 0 && !strings.HasPrefix(args[0], "-") {
 		name, args = args[0], args[1:]
 	}
-	o, err := parse(flag.NewFlagSet("cluster drill", flag.ContinueOnError), args, 2379, out)
+	o, err := parse(flag.NewFlagSet("cluster drill", flag.ContinueOnError), args, drillPort, out)
 	if err != nil {
 		return err
 	}
 
 	s := newScreen(out, o)
-	chosen := incident.Find(name)
+	chosen := chooseDrill(name)
 	switch {
 	case name == "":
 		listDrills(s, o)
@@ -116,6 +127,8 @@ func runDrill(ctx context.Context, args []string, in io.Reader, out io.Writer) e
 		return fmt.Errorf(noSuchDrill.In(s.in), name)
 	case runtime.GOOS == "windows":
 		return errors.New(needsUnix.In(s.in))
+	case !drill.CanPlay(chosen):
+		return errors.New(needsStrace.In(s.in))
 	case o.members != 3 || o.verbose || o.use[1] == useBook || !o.allRun(o.use[1]):
 		return errors.New("a drill needs three members that all run etcd 3.4 or later; it does not take -v")
 	}
@@ -130,8 +143,22 @@ func runDrill(ctx context.Context, args []string, in io.Reader, out io.Writer) e
 	if o.dir == "" {
 		defer os.RemoveAll(cfg.Dir)
 	}
-	cfg.Incident = chosen
+	cfg.Incident, cfg.IsSecret = chosen, name == incident.Random
 	return playDrills(ctx, cfg, o, s, readLines(in))
+}
+
+// chooseDrill returns the incident with the given name, or nil if there is none. For [incident.Random], it returns
+// any incident that this machine can cause.
+func chooseDrill(name string) *incident.Incident {
+	if name != incident.Random {
+		return incident.Find(name)
+	}
+	for {
+		story := incident.All[rand.N(len(incident.All))]
+		if drill.CanPlay(story) {
+			return story
+		}
+	}
 }
 
 func listDrills(s *screen, o options) {
@@ -140,6 +167,7 @@ func listDrills(s *screen, o options) {
 	for _, story := range incident.All {
 		list += fmt.Sprintf("  %-17s%s\n", story.Name, story.Title.In(s.in))
 	}
+	list += fmt.Sprintf("  %-17s%s\n", incident.Random, anyDrill.In(s.in))
 	list += "\n" + fmt.Sprintf(drillsHowTo.In(s.in), o.goRun())
 	if s.in != lang.Preferred() {
 		list += " -lang " + s.in.String()
@@ -252,7 +280,7 @@ func nextLine(ctx context.Context, typed <-chan string) string {
 // to start again. A script can write the same commands to the standard input.
 func playDrill(ctx context.Context, d *drill.Drill, page string, s *screen, typed <-chan string) bool {
 	runbook := s.in.Document("final/deploy/RUNBOOK")
-	s.show("\n== " + d.Incident.Title.In(s.in) + " ==\n")
+	s.show("\n== " + d.Report().Incident.Title.In(s.in) + " ==\n")
 	s.paragraphs(d.Incident.Alert)
 	s.show("\n" + fmt.Sprintf(briefing.In(s.in), d.Report().Command, runbook, page) + "\n\n" + drillCommands.In(s.in) + "\n ")
 
@@ -283,6 +311,9 @@ func playDrill(ctx context.Context, d *drill.Drill, page string, s *screen, type
 			case line == "hint":
 				hints = min(hints+1, len(d.Incident.Hints))
 				s.paragraphs(nthHint.With(hints, d.Incident.Hints[hints-1]))
+				if err := d.ShowAdvice(); err != nil {
+					s.sayError(err)
+				}
 			case line == "done":
 				s.paragraphs(judging)
 				if d.Finish(ctx) {
@@ -302,7 +333,7 @@ func playDrill(ctx context.Context, d *drill.Drill, page string, s *screen, type
 // showOutcome prints the postmortem if there is one, and says how to start again if the drill is over.
 func showOutcome(s *screen, r incident.Report) {
 	if r.Postmortem != nil {
-		s.show("\n== " + postmortem.In(s.in) + " ==")
+		s.show("\n== " + postmortem.With(r.Incident.Name).In(s.in) + " ==")
 		for _, finding := range r.Postmortem.Findings() {
 			if finding.IsHarm {
 				finding.Text = harm.With(finding.Text)

@@ -39,6 +39,19 @@ func TestTheDrillsAreListedAndMistakesAreRefused(t *testing.T) {
 	require.FileExists(t, filepath.Join(dir, "thesis"))
 }
 
+// Without strace, the drill that needs it says so, and "random" chooses among all the others.
+func TestADrillThatThisMachineCannotRunIsRefusedAndNeverChosen(t *testing.T) {
+	t.Setenv("PATH", "")
+	require.ErrorContains(t, runDrill(t.Context(), []string{"sluggish", "-lang", "en"}, nil, io.Discard), "strace")
+
+	chosen := map[string]bool{}
+	for range 1000 {
+		chosen[chooseDrill(incident.Random).Name] = true
+	}
+	require.Len(t, chosen, len(incident.All)-1)
+	require.NotContains(t, chosen, "sluggish")
+}
+
 // The test asks for two hints, restarts the drill with "again", and repairs the cluster with the model solution.
 // Like a script, it then types "done" and "quit" without waiting, and must still get the postmortem. Afterward,
 // the drill's directory and its three members must be gone.
@@ -59,7 +72,7 @@ func TestADrillCanBeRepeatedAndLeavesNothingBehind(t *testing.T) {
 	fmt.Fprintln(c.keyboard, "done")
 	c.quit()
 
-	require.Regexp(t, `(?s)== Postmortem ==.*None of the \d+ acknowledged writes was lost`, c.String())
+	require.Regexp(t, `(?s)== Postmortem: no-prices ==.*None of the \d+ acknowledged writes was lost`, c.String())
 	require.NoDirExists(t, dir)
 	for _, address := range regexp.MustCompile(`127.0.0.1:\d+`).FindAllString(string(output), 3) {
 		_, err := net.Dial("tcp", address)

@@ -10,6 +10,7 @@
 //	go run ./final/cmd/cluster -use /usr/bin/etcd     use another etcd as every member
 //	go run ./final/cmd/cluster storm -for 10m         inject random faults, and check every response
 //	go run ./final/cmd/cluster drill                  list the incidents that you can practice repairing
+//	go run ./final/cmd/cluster drill random           repair one of them without knowing which
 //
 // Each member runs in a separate process, so that it can be stopped, killed or disconnected from the
 // others. That process is this same program, started as "cluster member". After each action the command
@@ -182,16 +183,21 @@ func parse(fs *flag.FlagSet, args []string, port int, out io.Writer) (o options,
 			o.use[i] = cmp.Or(o.use[i], useForAll)
 		}
 	}
+	return o, checkPrograms(o)
+}
+
+// checkPrograms returns an error if -use names a member that does not exist, or programs that cannot share a cluster.
+func checkPrograms(o options) error {
 	for i, program := range o.use {
 		isRelease := program == useBook || program == useLatest
 		if isRelease && !o.allRun(program) {
-			return o, fmt.Errorf("%s cannot share a cluster with any other server; pass only -use %[1]s", program)
+			return fmt.Errorf("%s cannot share a cluster with any other server; pass only -use %[1]s", program)
 		}
 		if i < 1 || i > o.members {
-			return o, fmt.Errorf("-use %d=%s: the members are numbered 1 to %d", i, o.use[i], o.members)
+			return fmt.Errorf("-use %d=%s: the members are numbered 1 to %d", i, o.use[i], o.members)
 		}
 	}
-	return o, checkMixture(o)
+	return checkMixture(o)
 }
 
 // checkMixture returns an error if etcd 3.6 or later would share the cluster with etcd 3.4 or with this

@@ -23,6 +23,9 @@ import (
 type Config struct {
 	Incident *incident.Incident
 
+	// IsSecret keeps the incident's name and title out of the reports until there is a postmortem.
+	IsSecret bool
+
 	// Dir is the directory in which the reader works. Start removes everything that is in it.
 	Dir string
 
@@ -45,7 +48,6 @@ type Drill struct {
 	shop       *shop
 	units      map[string]localcluster.Unit
 	stopUnits  func()
-	quota      float64 // each member's quota before the incident, in bytes
 
 	// These fields are set by the incident, before the drill begins to observe.
 	unavoidable map[string]bool          // the keys whose last write is lost even with the best repair
@@ -53,6 +55,9 @@ type Drill struct {
 	damaged     ids.ID                   // the ID of the member whose database was damaged, or 0
 	meanwhile   func(context.Context)    // runs until the drill is finished; may be nil
 	unresolved  func() (lang.Text, bool) // says what else keeps the incident open; may be nil
+
+	// needsCompaction is set by an incident that will recur unless the members compact their history.
+	needsCompaction bool
 
 	cancel  context.CancelFunc
 	running sync.WaitGroup
@@ -204,7 +209,8 @@ export PEER1=%s PEER2=%s PEER3=%s
 export CLUSTER=m1=$PEER1,m2=$PEER2,m3=$PEER3
 `
 
-// etcdctlScript is the format of bin/etcdctl.
+// etcdctlScript is the format of bin/etcdctl. A hint of this project's etcdctl says what is wrong, and then, after
+// an arrow, how to repair it. The script holds back the second part until [Drill.ShowAdvice] is called.
 const etcdctlScript = `#!/bin/sh
 # Runs etcdctl, which refuses --endpoints as long as ETCDCTL_ENDPOINTS is set.
 for argument in "$@"; do
@@ -213,8 +219,18 @@ for argument in "$@"; do
     --endpoints | --endpoints=*) unset ETCDCTL_ENDPOINTS ;;
   esac
 done
-exec %s "$@"
+etcdctl=%s
+[ ! -e "$0.advice" ] || exec "$etcdctl" "$@"
+
+# Only the errors pass through sed. Descriptor 3 carries the output around it, and 4 the exit status.
+hold_back() { LC_ALL=C sed '/^hint: /s/ → .*/ → (to see the advice, type hint in the terminal that started the drill)/'; }
+exec 3>&1
+status=$({ { "$etcdctl" "$@" 2>&1 >&3 3>&- 4>&-; echo $? >&4; } | hold_back >&2; } 4>&1)
+exit "${status:-1}"
 `
+
+// ShowAdvice lets the reader's etcdctl suggest repairs from now on, as it does outside a drill.
+func (d *Drill) ShowAdvice() error { return os.WriteFile(d.path("bin/etcdctl.advice"), nil, 0o600) }
 
 // equip gives the reader the programs, and the script that puts them on the PATH.
 func (d *Drill) equip(context.Context) error {
@@ -303,7 +319,6 @@ func (d *Drill) strike(ctx context.Context) error {
 
 	err := poll(ctx, "the shop and the members to settle", func() bool {
 		seen := d.observe(ctx)
-		d.quota = seen.members[0].quota
 		_, hasProblem := seen.problem()
 		return !hasProblem && d.shop.staleKeys(seen.members[0].data) == 0
 	})

@@ -58,7 +58,7 @@ func ourPrograms(t *testing.T) map[string]string {
 }
 
 // timeout limits every wait. It is long, because several clusters may share a slow machine.
-const timeout = 2 * time.Minute
+const timeout = 3 * time.Minute
 
 // A player plays one drill through a shell, as a reader does.
 type player struct {
@@ -67,12 +67,17 @@ type player struct {
 }
 
 func play(t *testing.T, name string, programs map[string]string) player {
+	if !CanPlay(incident.Find(name)) {
+		t.Skip("strace is not installed, or may not trace a process")
+	}
+
 	dir, err := os.MkdirTemp("", "drill #'") // needs quoting; t.TempDir can be too long for a socket
 	require.NoError(t, err)
 	t.Cleanup(func() { os.RemoveAll(dir) })
 
 	began := time.Now()
-	d, err := Start(t.Context(), Config{Incident: incident.Find(name), Dir: dir, Root: root, Programs: programs})
+	cfg := Config{Incident: incident.Find(name), IsSecret: true, Dir: dir, Root: root, Programs: programs}
+	d, err := Start(t.Context(), cfg)
 	require.NoError(t, err)
 	t.Cleanup(d.Close)
 	t.Logf("ready after %.1f s: %s", time.Since(began).Seconds(), d.Report().Sentence.EN)
@@ -125,10 +130,24 @@ func (p player) staysOpen() {
 	require.False(p.t, p.Finish(p.t.Context()), "the drill ended without a repair")
 }
 
+// awaitElections waits until m1 has twice become the leader and lost the leadership again, and has logged why.
+func (p player) awaitElections() {
+	p.t.Helper()
+	p.run(`leads() { etcdctl endpoint status | grep ', true, false,'; }
+		for round in 1 2; do
+			until leads; do sleep 1; done
+			until etcdctl --endpoints $M2,$M3 endpoint status | grep ', true, false,'; do sleep 1; done
+		done
+		until grep -e 'slow sync' -e 'slow fdatasync' -e 'sync duration of' m1.log; do sleep 1; done`)
+}
+
 // solve runs the model solution, and checks that it does no harm. Afterward, when all members are up, it checks
 // that the drill is isolated from the rest of the machine.
 func (p player) solve() {
 	p.t.Helper()
+	if p.Incident.Name == "sluggish" { // every kind of server must show the symptom that the alert describes
+		p.awaitElections()
+	}
 	p.run(p.Incident.Solution())
 	postmortem := p.finish(repaired)
 	require.Len(p.t, p.unavoidable, postmortem.Lost, "the model solution loses exactly the unavoidable writes")
@@ -172,10 +191,12 @@ func forEachDrill(t *testing.T, programs map[string]string, test func(player)) {
 
 // The test plays one drill as a reader would. It waits for the alert, runs the command that the drill suggests, and
 // tries the drill's stand-in for systemctl. It then applies the model solution, after which the postmortem must
-// report some downtime.
+// report some downtime. Only the postmortem may name the drill.
 func TestADrillFromTheAlertToThePostmortem(t *testing.T) {
-	p := play(t, "writes-fail", ourPrograms(t))
-	r := p.await(lang.Text{EN: "There is an alarm, reported by m1, m2 and m3.", ZH: "m1、m2和m3報告叢集有未解除的警報。"})
+	p := play(t, "no-prices", ourPrograms(t))
+	r := p.await(pricesMissing)
+	require.Equal(t, secretTitle, r.Incident.Title)
+	require.NotContains(t, fmt.Sprint(r, *r.Incident)+p.run("cat env *.yml bin/etcdctl; ls -R"), "no-prices")
 
 	// The command that comes with the alert lists the units, and must work without being edited.
 	require.Contains(t, p.run(r.Command), "m3       active", "the first command works as it is")
@@ -186,6 +207,22 @@ func TestADrillFromTheAlertToThePostmortem(t *testing.T) {
 
 	p.solve()
 	require.Positive(t, p.Report().Postmortem.Downtime)
+	require.Equal(t, "no-prices", p.Report().Incident.Name)
+}
+
+// Until the reader asks for a hint, etcdctl says what is wrong, but not how to repair it. Its errors, its output
+// and its exit status must pass through the drill's script.
+func TestEtcdctlHoldsBackItsAdvice(t *testing.T) {
+	p := play(t, "writes-fail", ourPrograms(t))
+	p.await(alarmIsActive)
+	const status = "etcdctl endpoint status 2>&1 >/dev/null"
+	require.Contains(t, p.run(status), "so writes are rejected → (to see the advice, type hint")
+	require.NotContains(t, p.run(status), "defrag")
+	require.Regexp(t, "(?s)^Error: .*status 128", p.run("etcdctl get 2>&1 >/dev/null || echo status $?"))
+	require.Contains(t, p.run("etcdctl alarm list 2>/dev/null"), "NOSPACE")
+
+	require.NoError(t, p.ShowAdvice())
+	require.Contains(t, p.run(status), "etcdctl defrag")
 }
 
 // The model solution of each drill must repair the cluster, without losing any write that could have been saved.

@@ -6,12 +6,17 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
+	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch08-client/clientv3"
 	"insideetcd/ch08-client/v3rpc/rpctypes"
+	"insideetcd/final/course/drill/incident"
 	"insideetcd/final/localcluster"
 )
 
@@ -26,13 +31,19 @@ type fault struct {
 var faults = map[string]fault{
 	"writes-fail":     {strike: (*Drill).fillDatabase, settings: []setting{{"quota-backend-bytes", "8388608"}}},
 	"member-down":     {strike: (*Drill).loseOneDisk},
-	"blackout":        {strike: (*Drill).cutPower},
+	"sluggish":        {strike: (*Drill).slowDownDisk},
 	"no-leader":       {strike: (*Drill).loseTwoDisks},
 	"all-down":        {strike: (*Drill).loseAllDisks},
 	"no-prices":       {strike: (*Drill).deletePrices},
 	"cannot-connect":  {strike: (*Drill).expireCertificates, usesTLS: true},
 	"wrong-price":     {strike: (*Drill).flipBit, settings: []setting{{"snapshot-count", "1000"}}},
 	"missing-service": {strike: (*Drill).loseLease},
+}
+
+// CanPlay reports whether this machine can cause the incident. The slow disk of "sluggish" needs Linux, strace 5.3
+// or later, and the permission to trace a child process. The other incidents need nothing special.
+func CanPlay(story *incident.Incident) bool {
+	return story.Name != "sluggish" || exec.Command("strace", "-f", "--seccomp-bpf", "--trace=none", "true").Run() == nil
 }
 
 // destroy kills members and empties their disks.
@@ -88,8 +99,17 @@ func (d *Drill) loseAllDisks(context.Context) error {
 	return destroy(d.m1, d.m2, d.m3)
 }
 
+// reportVersions is how often the job of fillDatabase has to overwrite its key. The versions add up to more than
+// the quota.
+const reportVersions = 100
+
+var jobIsBack = lang.Text{
+	EN: "Writes work again, but a job that had failed is starting over. It runs for about 40 seconds.",
+	ZH: "寫入恢復了，但之前失敗的一個任務正在從頭重跑，大約需要40秒。",
+}
+
 // fillDatabase runs a job that overwrites one large key again and again, until the quota is reached. The job then
-// continues at a slower pace.
+// keeps starting over at a slower pace, and the incident lasts until one run has succeeded.
 func (d *Drill) fillDatabase(ctx context.Context) error {
 	report := strings.Repeat("sales are up. ", 7000)
 	writeReport := func(ctx context.Context) error {
@@ -99,10 +119,17 @@ func (d *Drill) fillDatabase(ctx context.Context) error {
 		})
 	}
 
-	// At this pace, the reader has ten minutes to check a repair before the database is nearly full again.
+	var written atomic.Int64 // in the current run
+	d.needsCompaction = true
+	d.unresolved = func() (lang.Text, bool) { return jobIsBack, written.Load() < reportVersions }
 	d.meanwhile = func(ctx context.Context) {
-		for sleep(ctx, 10*time.Second) {
-			_ = writeReport(ctx) // like the shop, the job fails while the alarm is active
+		for written.Load() < reportVersions && sleep(ctx, 400*time.Millisecond) {
+			err := writeReport(ctx)
+			if err == nil {
+				written.Add(1)
+			} else if errors.Is(err, rpctypes.ErrNoSpace) {
+				written.Store(0)
+			}
 		}
 	}
 	for sleep(ctx, 10*time.Millisecond) { // etcd notices the growth only when it commits a batch of writes
@@ -130,21 +157,54 @@ func countVisits(ctx context.Context, c *clientv3.Client, visits int) error {
 	})
 }
 
-// cutPower kills all members, damages a record in the write-ahead log of m2, and starts them again.
-func (d *Drill) cutPower(ctx context.Context) error {
-	for _, m := range d.cluster.Members() {
-		m.Kill()
-	}
-	d.emptied[d.m2.Name] = d.m2.ID
+var keepsStalling = lang.Text{
+	EN: "All members respond at the moment, but the stalls are not over.",
+	ZH: "各成員眼下都有回應，但卡頓還會再來。",
+}
 
-	key := orderKey(ordersYesterday + ordersToday/2)
-	if err := damage(d.m2, "wal/*.wal", key, strings.Repeat("?", len(key))); err != nil {
+// slowDownDisk moves the write-ahead log of m1 to a directory in which some syncs take three seconds.
+//
+// The delay comes from strace, so it works for any server, and the server notices it as it would a real disk's.
+// strace delays only the syncs of the file at that path, so moving the log elsewhere is a real repair.
+func (d *Drill) slowDownDisk(ctx context.Context) error {
+	d.m1.Stop()
+	dir := d.path("mnt/nfs/wal")
+	if err := os.MkdirAll(filepath.Dir(dir), 0o700); err != nil {
 		return err
 	}
-	if err := errors.Join(d.m1.Start(), d.m2.Start(), d.m3.Start()); err != nil {
+	if err := os.Rename(filepath.Join(d.m1.Dir, "member/wal"), dir); err != nil {
 		return err
 	}
-	return poll(ctx, "m2 to fail", func() bool { return d.m2.State() == localcluster.Ended && d.m1.Health(ctx) == nil })
+	if err := d.m1.Configure("wal-dir", strconv.Quote(dir)); err != nil {
+		return err
+	}
+
+	// With -D, the server remains the process that is started and stopped. Most syncs have to be fast, because m1
+	// could otherwise never catch up and become the leader. strace counts them separately for each thread.
+	segment := filepath.Join(dir, "0000000000000000-0000000000000000.wal")
+	d.m1.Command = []string{"strace", "-D", "-f", "--seccomp-bpf", "-qqq", "-o", os.DevNull, "-P", segment,
+		"--trace=fdatasync", "--inject=fdatasync:delay_enter=3s:when=8+20", d.Programs["etcd"]}
+	if err := d.m1.Start(); err != nil {
+		return err
+	}
+
+	// The shop writes several times a second, so a log that has not changed for a while is no longer in use.
+	d.unresolved = func() (lang.Text, bool) {
+		info, err := os.Stat(segment)
+		return keepsStalling, err == nil && time.Since(info.ModTime()) < recoveryTime
+	}
+	d.meanwhile = d.preferM1
+	return d.makeLeader(ctx, d.m1)
+}
+
+// preferM1 is a job that keeps returning the leadership to m1. Without it, the slow disk would cause only one
+// election, because a follower that waits for its disk does not campaign.
+func (d *Drill) preferM1(ctx context.Context) {
+	for sleep(ctx, 10*time.Second) {
+		attempt, cancel := context.WithTimeout(ctx, 3*callTimeout)
+		_ = d.makeLeader(attempt, d.m1) // m1 may be stalled or stopped
+		cancel()
+	}
 }
 
 // flipBit changes one bit of a price in the database of m1, and makes m1 the leader.
@@ -156,32 +216,26 @@ func (d *Drill) flipBit(ctx context.Context) error {
 		return err
 	}
 
-	// In the database, a value follows its length, which tells the price from the orders that mention it.
 	d.m1.Stop()
 	d.damaged = d.m1.ID
-	if err := damage(d.m1, "snap/db", "\x0598.00", "\x0518.00"); err != nil {
+	file := filepath.Join(d.m1.Dir, "member/snap/db")
+	data, err := os.ReadFile(file)
+	if err != nil {
+		return err
+	}
+
+	// In the database, a value follows its length, which tells the price from the orders that mention it.
+	flipped := bytes.ReplaceAll(data, []byte("\x0598.00"), []byte("\x0518.00"))
+	if bytes.Equal(flipped, data) {
+		return fmt.Errorf("%s does not contain the price of tea", file)
+	}
+	if err := os.WriteFile(file, flipped, 0o600); err != nil {
 		return err
 	}
 	if err := d.m1.Start(); err != nil {
 		return err
 	}
 	return d.makeLeader(ctx, d.m1)
-}
-
-// damage replaces some bytes in the first of a stopped member's files that matches the pattern.
-func damage(m *localcluster.Member, pattern, good, bad string) error {
-	files, _ := filepath.Glob(filepath.Join(m.Dir, "member", pattern))
-	if len(files) == 0 {
-		return fmt.Errorf("%s has no file %s", m.Name, pattern)
-	}
-	data, err := os.ReadFile(files[0])
-	if err != nil {
-		return err
-	}
-	if !bytes.Contains(data, []byte(good)) {
-		return fmt.Errorf("%s does not contain %q", files[0], good)
-	}
-	return os.WriteFile(files[0], bytes.ReplaceAll(data, []byte(good), []byte(bad)), 0o600)
 }
 
 // expireCertificates also restarts the shop, because a certificate is checked only when a connection is opened.

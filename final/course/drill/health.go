@@ -43,14 +43,14 @@ func (d *Drill) observe(ctx context.Context) observation {
 	}
 	asking.Wait()
 
-	ctx, cancel := context.WithTimeout(ctx, 2*callTimeout)
-	defer cancel()
 	var revision int64 // the first member that responds chooses it
 	for i, m := range members {
 		if views[i].status == nil || views[i].status.Leader == 0 {
 			continue
 		}
 		_ = withClient(m, func(c *clientv3.Client) error { // after an error, the fields stay nil
+			ctx, cancel := context.WithTimeout(ctx, 2*callTimeout)
+			defer cancel()
 			data, latest, err := readShop(ctx, c, revision)
 			if err != nil {
 				return err

@@ -23,7 +23,11 @@ func (d *Drill) Report() incident.Report {
 	defer d.mu.Unlock()
 
 	r := d.history.Report
-	r.Incident = d.Incident
+	story := *d.Incident
+	if d.IsSecret && r.Postmortem == nil {
+		story.Name, story.Title = incident.Random, secretTitle
+	}
+	r.Incident = &story
 	r.Command = ". " + quote(d.path("env")) + " && systemctl status"
 	r.Lanes = slices.Clone(r.Lanes)
 	for i := range r.Lanes {
@@ -33,6 +37,8 @@ func (d *Drill) Report() incident.Report {
 }
 
 var (
+	secretTitle = lang.Text{EN: "You have been paged", ZH: "值班電話響了"}
+
 	shopFails = lang.Text{
 		EN: "The cluster is healthy, but the shop cannot take orders.",
 		ZH: "叢集是健康的，但網店無法接單。",
@@ -195,9 +201,9 @@ var (
 		EN: "%s is the member whose database was damaged, and it is still in service. Replace it, because you cannot know what else its disk has changed.",
 		ZH: "%s的資料庫損壞過，卻仍在提供服務。應該替換它，因為誰也不知道它的磁碟還改壞了什麼。",
 	}
-	quotaLifted = lang.Text{
-		EN: "The quota was raised or removed on %s, but nothing compacts the history. The database will keep growing until it fills the new quota or the disk.",
-		ZH: "%s的配額被調大或取消了，卻沒有開啟自動壓縮。資料庫還會一直增長，直到占滿新的配額或整塊磁碟。",
+	neverCompacts = lang.Text{
+		EN: "Automatic compaction is off on %s. The job has succeeded once, but its next runs will fill any quota, or the disk. Only the leader compacts, so every member needs the setting.",
+		ZH: "%s沒有開啟自動壓縮。任務這次雖然跑完了，但以後還會再跑，配額再大也遲早會寫滿。自動壓縮只由Leader發起，所以每個成員都要開啟。",
 	}
 	notVerifying = lang.Text{
 		EN: "`shop.yml` turns off the verification of certificates. The shop would send its orders to anyone who poses as etcd.",
@@ -236,16 +242,12 @@ func (d *Drill) hazards(seen observation) (all []lang.Text) {
 		if d.damaged == ids.ID(m.status.Header.MemberId) {
 			all = append(all, stillDamaged.With(m.name))
 		}
-
-		// A higher quota is a reasonable precaution after a compaction, but no substitute for one.
-		neverCompacted := m.hash != nil && m.hash.CompactRevision <= 0
-		isLifted := m.quota < 0 || m.quota > d.quota && neverCompacted
-		if isLifted && (settings.Retention == "" || settings.Retention == "0") {
+		if d.needsCompaction && (settings.Retention == "" || settings.Retention == "0") {
 			growing = append(growing, m.name)
 		}
 	}
 	if growing != nil {
-		all = append(all, quotaLifted.With(enumerate(growing)))
+		all = append(all, neverCompacts.With(enumerate(growing)))
 	}
 
 	if settings, _ := readYAML[shopSettings](d.path("shop.yml")); settings.SkipVerify {

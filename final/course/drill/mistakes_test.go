@@ -17,7 +17,8 @@ import (
 const todaysWrites = 6 + ordersToday
 
 var (
-	m2IsDown = symptoms[0].text.With(lang.Text{EN: "m2", ZH: "m2"})
+	m1IsDown      = symptoms[0].text.With("m1")
+	alarmIsActive = lang.Text{EN: "There is an alarm, reported by m1, m2 and m3.", ZH: "m1、m2和m3報告叢集有未解除的警報。"}
 
 	restore      = incident.Find("all-down").Solution()
 	plainRestore = strings.Replace(restore, "--bump-revision 1000000 --mark-compacted", "", 1)
@@ -32,18 +33,20 @@ var mistakes = []struct {
 		p.run("etcdctl --endpoints $M1 del /reports/sales; etcdctl --endpoints $M1 alarm disarm")
 		p.staysOpen()
 	}},
+	{"writes-fail", "without automatic compaction, the job fills the database again", func(_ *testing.T, p player) {
+		p.run(strings.Replace(p.Incident.Solution(), "retention: 5s", "retention: 0", 1))
+		p.await(jobIsBack)
+		p.await(alarmIsActive)
+		p.staysOpen()
+	}},
 	{"writes-fail", "removing the quota is reported", func(t *testing.T, p player) {
 		p.run("sed -i.old '/^quota/d' m1.yml m2.yml; echo 'quota-backend-bytes: -1' >>m2.yml")
 
 		// m3 gets a higher quota too, but it would also compact its history.
 		p.run("sed -i.old 's/8388608/1000000000/' m3.yml; echo 'auto-compaction-retention: 1h' >>m3.yml")
 		p.run("systemctl restart m1 m2 m3; until etcdctl alarm disarm; do sleep 1; done")
-		want := quotaLifted.With(enumerate([]string{"m1", "m2"}))
+		want := neverCompacts.With(enumerate([]string{"m1", "m2"}))
 		require.Equal(t, []lang.Text{want}, p.finish(harmed).Hazards)
-	}},
-	{"writes-fail", "a higher quota after a compaction does no harm", func(_ *testing.T, p player) {
-		p.run(p.Incident.Solution() + "sed -i.old '/^quota/d' m?.yml; systemctl restart m1 m2 m3")
-		p.finish(repaired)
 	}},
 	{"writes-fail", "deleted orders count as lost", func(t *testing.T, p player) {
 		p.run("etcdctl --endpoints $M1 del /shop/orders/0000 --prefix\n" + p.Incident.Solution())
@@ -86,10 +89,20 @@ var mistakes = []struct {
 		p.staysOpen()
 	}},
 
-	{"blackout", "deleting the WAL does not bring the member back", func(_ *testing.T, p player) {
-		p.run("rm m2.etcd/member/wal/*; systemctl start m2 || true")
+	{"sluggish", "moving the leadership is no repair", func(t *testing.T, p player) {
+		require.NoError(t, p.makeLeader(t.Context(), p.m2))
 		p.staysOpen()
-		p.await(m2IsDown)
+		p.awaitElections()
+	}},
+	{"sluggish", "a restart is no repair", func(_ *testing.T, p player) {
+		p.run("systemctl restart m1")
+		p.staysOpen()
+		p.awaitElections()
+	}},
+	{"sluggish", "the member does not start without its log", func(_ *testing.T, p player) {
+		p.run("sed -i.old '/^wal-dir/d' m1.yml; systemctl restart m1 || true")
+		p.staysOpen()
+		p.await(m1IsDown)
 	}},
 
 	{"no-leader", "restoring the backup loses today's writes", func(t *testing.T, p player) {

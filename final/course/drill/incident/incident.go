@@ -31,6 +31,9 @@ func (i *Incident) Solution() string {
 	return string(script)
 }
 
+// Random is the name that stands for an incident that was chosen at random, until its postmortem reveals it.
+const Random = "random"
+
 // Find returns the incident with the given name, or nil if there is none.
 func Find(name string) *Incident {
 	for _, incident := range All {
@@ -54,15 +57,15 @@ var All = []*Incident{
 			EN: "Read the error in `shop.log`, and run `etcdctl alarm list`.",
 			ZH: "看看`shop.log`裡的報錯，再執行`etcdctl alarm list`。",
 		}, {
-			EN: "The quota limits the size of each member's database file. The current keys are small, so what else is in that file? And what makes a file shrink?",
-			ZH: "配額限制的是每個成員的資料庫檔案有多大。現有的鍵都不大，檔案裡還存著什麼？怎樣才能讓檔案變小？",
+			EN: "The quota limits the size of each member's database file. The current keys are small, so what else is in that file? What makes a file shrink, and what would keep it from filling up again?",
+			ZH: "配額限制的是每個成員的資料庫檔案有多大。現有的鍵都不大，檔案裡還存著什麼？怎樣才能讓檔案變小，而且不再被寫滿？",
 		}, {
-			EN: "Find the current revision with `etcdctl get any -w fields`, and pass it to `etcdctl compaction --physical`. Then run `etcdctl --endpoints $ALL defrag`, and last `etcdctl alarm disarm`.",
-			ZH: "用`etcdctl get any -w fields`查出當前的revision，傳給`etcdctl compaction --physical`。然後執行`etcdctl --endpoints $ALL defrag`，最後執行`etcdctl alarm disarm`。",
+			EN: "Find the current revision with `etcdctl get any -w fields`, and pass it to `etcdctl compaction --physical`. Add `auto-compaction-mode: periodic` and `auto-compaction-retention: 5s` to each member's file, and restart the members one at a time. (This quota holds only half a minute of history.) Then run `etcdctl --endpoints $ALL defrag`, and last `etcdctl alarm disarm`.",
+			ZH: "用`etcdctl get any -w fields`查出當前的revision，傳給`etcdctl compaction --physical`。在每個成員的設定檔裡加上`auto-compaction-mode: periodic`和`auto-compaction-retention: 5s`（這裡的配額只裝得下半分鐘的歷史），再逐個重新啟動。然後執行`etcdctl --endpoints $ALL defrag`，最後執行`etcdctl alarm disarm`。",
 		}},
 		Cause: lang.Text{
-			EN: "A job kept overwriting the large key `/reports/sales`. Nothing compacted the history, so the old values filled the quota, and the NOSPACE alarm blocked all puts. Deleting a key only adds a revision. Compaction frees the space inside the file, defragmentation shrinks the file, and the alarm stays until it is disarmed. On a real cluster, the job would fill the database again, unless you set `auto-compaction-retention` on every member. The quota then has to hold the writes of two retention periods.\n\nA member of real etcd serves no keys while it is being defragmented, which is why etcdctl does one member at a time. This project's server keeps serving.",
-			ZH: "一個定時任務不停地改寫`/reports/sales`這個很大的鍵。歷史版本從未清理過，舊值占滿了配額，於是觸發NOSPACE警報，所有put都被拒絕。把鍵刪掉並不釋放空間，只會新增一個revision。壓縮（compaction）才能騰出檔案內部的空間，碎片整理才能讓檔案變小，最後還要手動解除警報。在生產環境中，這個任務還會再次寫滿資料庫，所以要給每個成員加上`auto-compaction-retention`參數，並確保配額裝得下兩個保留期的寫入。\n\n官方etcd的成員在碎片整理期間不處理讀寫，所以etcdctl是逐個成員整理的。本專案的服務端在整理期間仍可讀寫。",
+			EN: "A job kept overwriting the large key `/reports/sales`. Nothing compacted the history, so the old values filled the quota, and the NOSPACE alarm blocked all puts. Deleting a key only adds a revision. Compaction frees the space inside the file, defragmentation shrinks the file, and the alarm stays until it is disarmed.\n\nThe job then fills the database again, unless you set `auto-compaction-retention` on every member. The quota has to hold the writes of two retention periods. The drill's 8 MiB allow only seconds, whereas a real cluster usually keeps minutes or hours.\n\nA member of real etcd serves no keys while it is being defragmented, which is why etcdctl does one member at a time. This project's server keeps serving.",
+			ZH: "一個定時任務不停地改寫`/reports/sales`這個很大的鍵。歷史版本從未清理過，舊值占滿了配額，於是觸發NOSPACE警報，所有put都被拒絕。把鍵刪掉並不釋放空間，只會新增一個revision。壓縮（compaction）才能騰出檔案內部的空間，碎片整理才能讓檔案變小，最後還要手動解除警報。\n\n警報一解除，這個任務又會把資料庫寫滿，所以要給每個成員加上`auto-compaction-retention`參數，並確保配額裝得下兩個保留期的寫入。演練的配額只有8 MiB，保留期只能按秒算；生產環境通常保留幾分鐘到幾小時。\n\n官方etcd的成員在碎片整理期間不處理讀寫，所以etcdctl是逐個成員整理的。本專案的服務端在整理期間仍可讀寫。",
 		},
 		Lesson: "ch06-storage",
 		Report: "https://github.com/etcd-io/etcd/issues/11309",
@@ -92,28 +95,28 @@ var All = []*Incident{
 		Report: "https://github.com/etcd-io/etcd/issues/10254",
 	},
 	{
-		Name:  "blackout",
-		Title: lang.Text{EN: "The power is back, but one member is not", ZH: "供電恢復了，有個成員卻起不來"},
+		Name:  "sluggish",
+		Title: lang.Text{EN: "Orders time out now and then", ZH: "下單時不時逾時"},
 		Alert: lang.Text{
-			EN: "**EtcdMemberDown:** The whole rack lost power for a minute. All three hosts have booted again, but m2 is not responding.",
-			ZH: "**EtcdMemberDown**：整個機櫃斷電了一分鐘。三台主機都已重新開機，但m2沒有回應。",
+			EN: "**EtcdLeaderChanges:** Several times a minute, orders time out for a few seconds, and then all is well again. The leader keeps changing, although a scheduled job always hands the leadership back to the member that is nearest to the shop. The network team has found nothing.",
+			ZH: "**EtcdLeaderChanges**：每分鐘都有幾次下單逾時，過幾秒又自己好了。有個定時任務會把Leader切回離網店最近的成員，可是Leader仍然換個不停。網路組查過了，沒發現問題。",
 		},
 		Hints: [3]lang.Text{{
-			EN: "A member says why it exits: `tail m2.log`.",
-			ZH: "成員退出之前會說明原因：`tail m2.log`。",
+			EN: "Which member keeps losing the leadership, and what does it log at that moment? Try `grep -i -e slow -e sync m?.log | tail`. Then compare `curl -s $M1/metrics | grep wal_fsync` with the same for `$M2` and `$M3`.",
+			ZH: "總是丟掉Leader身分的是哪個成員？它當時的日誌說了什麼？試試`grep -i -e slow -e sync m?.log | tail`。再執行`curl -s $M1/metrics | grep wal_fsync`，與`$M2`、`$M3`的結果比較。",
 		}, {
-			EN: "The damaged file is m2's only record of what it has promised the others, so deleting it is not safe. But m1 and m3 still have all the data.",
-			ZH: "m2對其他成員的承諾，只記在那個損壞的檔案裡，刪掉它並不安全。好在m1和m3的資料是完整的。",
+			EN: "Some syncs of m1's write-ahead log take seconds, and neither a restart nor another leader will change that. Where does m1 keep that log, and where do the others keep theirs? Run `diff m1.yml m2.yml`.",
+			ZH: "m1的WAL有時要好幾秒才能落盤，重新啟動或者換Leader都解決不了。m1的WAL放在哪裡？其他成員的呢？執行`diff m1.yml m2.yml`看看。",
 		}, {
-			EN: "Replace the member. Remove it with `etcdctl member remove`, and move all of `m2.etcd` aside. Run `etcdctl member add m2 --peer-urls $PEER2 --learner`, start m2, and promote it.",
-			ZH: "替換這個成員：用`etcdctl member remove`移除它，把整個`m2.etcd`挪走。執行`etcdctl member add m2 --peer-urls $PEER2 --learner`，啟動m2，再把它提升為投票者。",
+			EN: "Stop m1, and move its log back to the local disk: `mv mnt/nfs/wal m1.etcd/member/wal`. Remove `wal-dir` from `m1.yml`, and start m1. Never start it without its log.",
+			ZH: "停掉m1，把WAL搬回本機磁碟：`mv mnt/nfs/wal m1.etcd/member/wal`。刪掉`m1.yml`裡的`wal-dir`，再啟動m1。千萬不要丟下WAL直接啟動。",
 		}},
 		Cause: lang.Text{
-			EN: "The disk of m2 had reported a write as synced, and then garbled it when the power failed. etcd repairs a record that was cut off at the end of the write-ahead log, because that record was never confirmed. This one was in the middle, so m2 refused to start. Deleting the log would make m2 forget its votes and the entries that it has confirmed. The safe repair is to replace the member.\n\nReal etcd reports this damage as `walpb: crc mismatch`. If you delete the log, it may silently rejoin under its old ID, which this project's server refuses to do.",
-			ZH: "斷電損壞了m2的WAL中的一條記錄，儘管磁碟此前已經報告落盤成功。如果只是末尾的記錄沒寫完，etcd會自行修復，因為它從未被確認；但這次損壞的記錄在中間，所以m2拒絕啟動。刪掉WAL，m2就會忘記自己投過的票和確認過的條目。安全的做法是替換這個成員。\n\n官方etcd對這種損壞的報錯是`walpb: crc mismatch`。刪掉WAL之後，它可能沿用舊ID悄悄地重新加入，本專案的服務端則會拒絕。",
+			EN: "Somebody had moved the write-ahead log of m1 to a network volume, where some syncs took three seconds. (The drill delays them with strace.) A leader of real etcd sends no heartbeats while it waits for a sync, so the others elect a new one. This project's server keeps sending them, and hands over the leadership when its disk falls behind.\n\nA slow follower causes no elections, but the job kept making m1 the leader again. If all members share slow storage, the elections repeat without such help. Moving the leadership or raising the election timeout only hides the problem, because requests to m1 still wait for its disk. Give the log a local SSD, and alert on `etcd_disk_wal_fsync_duration_seconds`.",
+			ZH: "有人把m1的WAL挪到了網路儲存上，那裡落盤有時要三秒（演練用strace製造這個延遲）。官方etcd的Leader在等待落盤時不發心跳，其他成員於是另選Leader。本專案的服務端照常發心跳，但發現自己的磁碟跟不上時，會主動轉移Leader。\n\nFollower的磁碟慢並不會引發選舉，可是定時任務一次次把Leader切回了m1。如果所有成員共用一套很慢的儲存，即使沒有這個任務，選舉也會反覆發生。轉移Leader或者調大選舉逾時都只是治標，發給m1的請求照樣要等它的磁碟。應該把WAL放在本機的SSD上，並給`etcd_disk_wal_fsync_duration_seconds`加上告警。",
 		},
-		Lesson: "ch05-wal-snap",
-		Report: "https://github.com/etcd-io/etcd/issues/11488",
+		Lesson: "ch07-server",
+		Report: "https://github.com/etcd-io/etcd/issues/7312",
 	},
 	{
 		Name:  "no-leader",
