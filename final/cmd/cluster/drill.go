@@ -34,7 +34,7 @@ var (
 		EN: "Start one with: %s ./final/cmd/cluster drill writes-fail -open",
 		ZH: "開始演練：%s ./final/cmd/cluster drill writes-fail -open",
 	}
-	anyDrill    = lang.Text{EN: "One of these, without its name", ZH: "隨機抽一個，復盤時才揭曉"}
+	anyDrill    = lang.Text{EN: "One of these, without its name", ZH: "隨機抽一個，復盤時才告訴你是哪個"}
 	needsStrace = lang.Text{
 		EN: "this drill needs Linux and strace 5.3 or later, which must be allowed to trace a process; " +
 			"install strace, or choose another drill",

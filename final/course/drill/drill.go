@@ -223,7 +223,9 @@ etcdctl=%s
 [ ! -e "$0.advice" ] || exec "$etcdctl" "$@"
 
 # Only the errors pass through sed. Descriptor 3 carries the output around it, and 4 the exit status.
-hold_back() { LC_ALL=C sed '/^hint: /s/ → .*/ → (to see the advice, type hint in the terminal that started the drill)/'; }
+hold_back() {
+  LC_ALL=C sed '/^hint: /s/ → .*/ → (to see the advice, type hint in the terminal that started the drill)/'
+}
 exec 3>&1
 status=$({ { "$etcdctl" "$@" 2>&1 >&3 3>&- 4>&-; echo $? >&4; } | hold_back >&2; } 4>&1)
 exit "${status:-1}"

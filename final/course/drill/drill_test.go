@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -130,15 +131,20 @@ func (p player) staysOpen() {
 	require.False(p.t, p.Finish(p.t.Context()), "the drill ended without a repair")
 }
 
-// awaitElections waits until m1 has twice become the leader and lost the leadership again, and has logged why.
+// awaitElections waits until m1 has twice become the leader and lost the leadership again, and has logged why. The
+// shop's lane must show that orders have failed.
 func (p player) awaitElections() {
 	p.t.Helper()
-	p.run(`leads() { etcdctl endpoint status | grep ', true, false,'; }
+	p.run(`leads() { etcdctl --endpoints $1 endpoint status | grep ', true, false,'; }
 		for round in 1 2; do
-			until leads; do sleep 1; done
-			until etcdctl --endpoints $M2,$M3 endpoint status | grep ', true, false,'; do sleep 1; done
+			until leads $M1; do sleep 1; done
+			until leads $M2,$M3; do sleep 1; done
 		done
 		until grep -e 'slow sync' -e 'slow fdatasync' -e 'sync duration of' m1.log; do sleep 1; done`)
+
+	isFailing := func(span incident.Span) bool { return span.Role == "failing" }
+	showsAnOutage := func() bool { return slices.ContainsFunc(p.Report().Lanes[3].Spans, isFailing) }
+	require.Eventually(p.t, showsAnOutage, timeout, checkInterval)
 }
 
 // solve runs the model solution, and checks that it does no harm. Afterward, when all members are up, it checks

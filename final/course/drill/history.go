@@ -1,6 +1,7 @@
 package drill
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -62,7 +63,8 @@ func (d *Drill) check(ctx context.Context) bool {
 	isHopeless := seen.isHopeless(d.Dir)
 
 	d.shop.mu.Lock()
-	failure, log := d.shop.failure, slices.Clone(d.shop.log)
+	failure, log := cmp.Or(d.shop.failure, d.shop.unreported), slices.Clone(d.shop.log)
+	d.shop.unreported = nil
 	d.shop.mu.Unlock()
 
 	sentence, hasProblem := seen.problem()
@@ -203,7 +205,7 @@ var (
 	}
 	neverCompacts = lang.Text{
 		EN: "Automatic compaction is off on %s. The job has succeeded once, but its next runs will fill any quota, or the disk. Only the leader compacts, so every member needs the setting.",
-		ZH: "%s沒有開啟自動壓縮。任務這次雖然跑完了，但以後還會再跑，配額再大也遲早會寫滿。自動壓縮只由Leader發起，所以每個成員都要開啟。",
+		ZH: "%s沒有開啟自動壓縮。任務這次雖然跑完了，但以後還會再跑，配額再大也遲早會寫滿。自動壓縮只由Leader發起，所以每個成員都要加上這個參數。",
 	}
 	notVerifying = lang.Text{
 		EN: "`shop.yml` turns off the verification of certificates. The shop would send its orders to anyone who poses as etcd.",

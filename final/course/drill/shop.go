@@ -1,6 +1,7 @@
 package drill
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -69,6 +70,7 @@ type shop struct {
 	acknowledged map[string]string // the last value of each key that the cluster has acknowledged
 	cache        map[string]string
 	failure      error         // why the latest order failed, or nil
+	unreported   error         // a failure since the drill's last check, which would otherwise miss a short outage
 	latest       time.Time     // when the latest order ended
 	downtime     time.Duration // until latest
 	log          []string      // the end of the log
@@ -266,6 +268,7 @@ func (s *shop) record(line string, err error) {
 	if err != nil || s.failure != nil {
 		s.downtime += time.Since(s.latest)
 	}
+	s.unreported = cmp.Or(err, s.unreported)
 	s.failure, s.latest = err, time.Now()
 }
 

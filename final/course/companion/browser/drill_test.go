@@ -14,16 +14,18 @@ import (
 
 // The test publishes a series of reports about a drill. The page must show each new report without closing a hint
 // that the reader has opened. It must reveal the cause of the incident, which contains the word "erased", only in
-// the postmortem.
+// the postmortem. Its heading must follow the title, which a random drill also reveals only then.
 func TestThePageFollowsADrillWithoutClosingTheHints(t *testing.T) {
 	var latest atomic.Pointer[incident.Report]
+	story := *incident.Find("all-down")
+	story.Title.EN = "secret"
 	publish := func(sentence string, postmortem *incident.Postmortem) {
 		lane := func(name, role string, term uint64) incident.Lane {
 			spans := []incident.Span{{Role: role, Term: term, To: time.Minute}}
 			return incident.Lane{Name: name, Detail: lang.Text{EN: role}, Spans: spans}
 		}
 		latest.Store(&incident.Report{
-			Incident:   incident.Find("all-down"),
+			Incident:   new(story),
 			Command:    ". ./env",
 			Sentence:   lang.Text{EN: sentence},
 			Elapsed:    time.Minute,
@@ -45,9 +47,11 @@ func TestThePageFollowsADrillWithoutClosingTheHints(t *testing.T) {
 	assert.True(t, eval[bool](b, `$("#story details").open`), "the hint stays open")
 	assert.Empty(t, b.findings()) // findings lists the accessibility problems of the page.
 
+	story.Title.EN = "revealed"
 	publish("repaired", &incident.Postmortem{Acknowledged: 300, Lost: 200, Stale: 7})
 	b.waitFor(`$("#findings .harm")?.textContent.includes("wrong about 7 of the keys")`)
 	assert.Contains(t, b.text("#story"), "erased")
+	assert.Equal(t, "revealed", b.text("h1"))
 	assert.Empty(t, b.findings())
 
 	b.resize(390, 800)

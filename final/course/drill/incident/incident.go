@@ -96,14 +96,14 @@ var All = []*Incident{
 	},
 	{
 		Name:  "sluggish",
-		Title: lang.Text{EN: "Orders time out now and then", ZH: "下單時不時逾時"},
+		Title: lang.Text{EN: "Orders time out now and then", ZH: "下單隔一陣就逾時"},
 		Alert: lang.Text{
 			EN: "**EtcdLeaderChanges:** Several times a minute, orders time out for a few seconds, and then all is well again. The leader keeps changing, although a scheduled job always hands the leadership back to the member that is nearest to the shop. The network team has found nothing.",
 			ZH: "**EtcdLeaderChanges**：每分鐘都有幾次下單逾時，過幾秒又自己好了。有個定時任務會把Leader切回離網店最近的成員，可是Leader仍然換個不停。網路組查過了，沒發現問題。",
 		},
 		Hints: [3]lang.Text{{
-			EN: "Which member keeps losing the leadership, and what does it log at that moment? Try `grep -i -e slow -e sync m?.log | tail`. Then compare `curl -s $M1/metrics | grep wal_fsync` with the same for `$M2` and `$M3`.",
-			ZH: "總是丟掉Leader身分的是哪個成員？它當時的日誌說了什麼？試試`grep -i -e slow -e sync m?.log | tail`。再執行`curl -s $M1/metrics | grep wal_fsync`，與`$M2`、`$M3`的結果比較。",
+			EN: "Which member keeps losing the leadership, and what does it log at that moment? Try `grep -e slow -e 'sync duration' m?.log`. Then compare `curl -s $M1/metrics | grep wal_fsync` with the same for `$M2` and `$M3`.",
+			ZH: "總是丟掉Leader身分的是哪個成員？它當時的日誌說了什麼？試試`grep -e slow -e 'sync duration' m?.log`。再執行`curl -s $M1/metrics | grep wal_fsync`，與`$M2`、`$M3`的結果比較。",
 		}, {
 			EN: "Some syncs of m1's write-ahead log take seconds, and neither a restart nor another leader will change that. Where does m1 keep that log, and where do the others keep theirs? Run `diff m1.yml m2.yml`.",
 			ZH: "m1的WAL有時要好幾秒才能落盤，重新啟動或者換Leader都解決不了。m1的WAL放在哪裡？其他成員的呢？執行`diff m1.yml m2.yml`看看。",
@@ -112,8 +112,8 @@ var All = []*Incident{
 			ZH: "停掉m1，把WAL搬回本機磁碟：`mv mnt/nfs/wal m1.etcd/member/wal`。刪掉`m1.yml`裡的`wal-dir`，再啟動m1。千萬不要丟下WAL直接啟動。",
 		}},
 		Cause: lang.Text{
-			EN: "Somebody had moved the write-ahead log of m1 to a network volume, where some syncs took three seconds. (The drill delays them with strace.) A leader of real etcd sends no heartbeats while it waits for a sync, so the others elect a new one. This project's server keeps sending them, and hands over the leadership when its disk falls behind.\n\nA slow follower causes no elections, but the job kept making m1 the leader again. If all members share slow storage, the elections repeat without such help. Moving the leadership or raising the election timeout only hides the problem, because requests to m1 still wait for its disk. Give the log a local SSD, and alert on `etcd_disk_wal_fsync_duration_seconds`.",
-			ZH: "有人把m1的WAL挪到了網路儲存上，那裡落盤有時要三秒（演練用strace製造這個延遲）。官方etcd的Leader在等待落盤時不發心跳，其他成員於是另選Leader。本專案的服務端照常發心跳，但發現自己的磁碟跟不上時，會主動轉移Leader。\n\nFollower的磁碟慢並不會引發選舉，可是定時任務一次次把Leader切回了m1。如果所有成員共用一套很慢的儲存，即使沒有這個任務，選舉也會反覆發生。轉移Leader或者調大選舉逾時都只是治標，發給m1的請求照樣要等它的磁碟。應該把WAL放在本機的SSD上，並給`etcd_disk_wal_fsync_duration_seconds`加上告警。",
+			EN: "Somebody had moved the write-ahead log of m1 to an NFS volume, where some syncs took three seconds. (The drill delays them with strace.) A leader of real etcd sends no heartbeats while it waits for a sync, so the others elect a new one. This project's server keeps sending them, and hands over the leadership when its disk falls behind.\n\nA slow follower causes no elections, but the job kept making m1 the leader again. If all members share slow storage, the elections repeat without such help. Moving the leadership or raising the election timeout only hides the problem, because requests to m1 still wait for its disk. Give the log a local SSD, and alert on `etcd_disk_wal_fsync_duration_seconds`.",
+			ZH: "有人把m1的WAL挪到了NFS上，那裡落盤有時要三秒（演練用strace製造這個延遲）。官方etcd的Leader在等待落盤時不發心跳，其他成員於是另選Leader。本專案的服務端照常發心跳，但發現自己的磁碟跟不上時，會主動轉移Leader。\n\nFollower的磁碟慢並不會引發選舉，可是定時任務一次次把Leader切回了m1。如果所有成員共用一套很慢的儲存，即使沒有這個任務，選舉也會反覆發生。轉移Leader或者調大選舉逾時都解決不了根本問題，發給m1的請求照樣要等它的磁碟。應該把WAL放在本機的SSD上，並給`etcd_disk_wal_fsync_duration_seconds`加上告警。",
 		},
 		Lesson: "ch07-server",
 		Report: "https://github.com/etcd-io/etcd/issues/7312",
