@@ -234,7 +234,7 @@ func playDrills(ctx context.Context, cfg drill.Config, o options, s *screen, typ
 	s.say(settingUp)
 	d, err := drill.Start(ctx, cfg)
 	if err != nil {
-		return err
+		return o.withPortAdvice(err)
 	}
 	current.Store(d)
 	defer func() { current.Load().Close() }()

@@ -353,15 +353,21 @@ func startCluster(ctx context.Context, o options, s *screen) (c *localcluster.Cl
 
 	s.say(starting, o.members, cfg.Dir)
 	c, err = localcluster.Start(cfg)
-	if errors.Is(err, localcluster.ErrPorts) {
-		err = fmt.Errorf("%w\nAnother cluster may be running. To start this one next to it, use -port %d, "+
-			"and give that port to etcdctl's --endpoints too", err, o.port+1000)
-	}
 	if err != nil {
 		clean()
-		return nil, nil, err
+		return nil, nil, o.withPortAdvice(err)
 	}
 	return c, clean, nil
+}
+
+// withPortAdvice suggests another port if err says that a port is taken. It does not advise stopping the
+// program that has the port, because that may be the cluster whose pages the user is reading.
+func (o options) withPortAdvice(err error) error {
+	if !errors.Is(err, localcluster.ErrPorts) {
+		return err
+	}
+	return fmt.Errorf("%w\nAnother cluster may be running. To start this one next to it, use -port %d. "+
+		"If later commands name port %d, change it there too", err, o.port+10000, o.port)
 }
 
 // memberCommand returns the command that starts the member with the given number, in a cluster whose data is in dir.

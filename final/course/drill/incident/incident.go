@@ -116,7 +116,7 @@ var All = []*Incident{
 			ZH: "有人把m1的WAL挪到了NFS上，那裡落盤有時要三秒（演練用strace製造這個延遲）。官方etcd的Leader在等待落盤時不發心跳，其他成員於是另選Leader。本專案的服務端照常發心跳，但發現自己的磁碟跟不上時，會主動轉移Leader。\n\nFollower的磁碟慢並不會引發選舉，可是定時任務一次次把Leader切回了m1。如果所有成員共用一套很慢的儲存，即使沒有這個任務，選舉也會反覆發生。轉移Leader或者調大選舉逾時都解決不了根本問題，發給m1的請求照樣要等它的磁碟。應該把WAL放在本機的SSD上，並給`etcd_disk_wal_fsync_duration_seconds`加上告警。",
 		},
 		Lesson: "ch07-server",
-		Report: "https://github.com/etcd-io/etcd/issues/7312",
+		Report: "https://github.com/etcd-io/etcd/issues/7617",
 	},
 	{
 		Name:  "no-leader",
