@@ -91,11 +91,13 @@ var All = []play.Demo{
 		EN: "a leadership transfer that succeeds, and one that fails",
 		ZH: "成功與失敗的Leader轉移",
 	}),
+	playScript("ready_loop", "3.2.1", lang.Text{EN: "four writes, and three Readies", ZH: "四次寫入，三個Ready"}),
 	playScript("restart", "3.2.2", lang.Text{EN: "what a node finds after a crash", ZH: "節點當機後還剩下什麼"}),
 	playScript("conf_change", "3.2.4", lang.Text{
 		EN: "a membership change takes effect when it is applied",
 		ZH: "成員變更在套用時才生效",
 	}),
+	playScript("two_lists", "3.2.4", lang.Text{EN: "two majorities that do not overlap", ZH: "互不重疊的兩個多數派"}),
 	playScript("two_changes", "3.2.4", lang.Text{EN: "why only one change may be unapplied", ZH: "為什麼只能有一個尚未套用的變更"}),
 	playScript("dead_machine", "3.2.4", lang.Text{EN: "two orders in which to replace a member", ZH: "更換成員的兩種順序"}),
 	playScript("leader_removal", "3.2.4", lang.Text{EN: "a leader removes itself", ZH: "Leader移除自己"}),

@@ -42,10 +42,7 @@ func leaderSends(s lang.Story) {
 	planner.Plan(raft.Ready{SoftState: &status.SoftState, HardState: status.HardState})
 
 	must(n.Propose(background, []byte("a")))
-	rd := showReady(s.Detail(), <-n.Ready())
-	for _, part := range script.Parts(rd)[:2] { // what to save, and what to send
-		s.Show("%s: %s", part.Name, part.Fields[0][1])
-	}
+	rd := showReady(s, <-n.Ready())
 	drawCommit(s, n, &planner, rd, planner.Plan(rd))
 }
 

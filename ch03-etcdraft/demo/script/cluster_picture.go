@@ -422,6 +422,8 @@ var overviewWords = map[string]lang.Text{
 	"acked":      {EN: "has entry {}", ZH: "已有條目{}"},
 	"majority":   {EN: "majority", ZH: "已過半"},
 	"minority":   {EN: "no majority", ZH: "未過半"},
+	"listOf":     {EN: "The voters on the list of {}", ZH: "{}的列表上的投票者"},
+	"votedFor":   {EN: "{} of {} have voted for {}: {}", ZH: "{}/{}投給了{}：{}"},
 	"round":      {EN: "round {}", ZH: "第{}輪心跳"},
 	"waits":      {EN: "waits", ZH: "等待中"},
 	"answered":   {EN: "gets index {}", ZH: "得到索引{}"},

@@ -57,6 +57,8 @@ func (m *member) run(verb string, args scenario.Words) error {
 		return m.propose(args)
 	case "propose-conf":
 		return m.proposeConf(args)
+	case "edit":
+		return m.edit(args)
 	case "read":
 		m.node.ReadIndex([]byte(args.At(0)))
 	case "ready":
@@ -129,6 +131,19 @@ func (m *member) proposeConf(args scenario.Words) error {
 		change.Transition = pb.ConfChangeTransitionJointExplicit
 	}
 	return m.node.ProposeConfChange(change)
+}
+
+// edit changes the list of voters on this member alone, as if the list were a file that an operator had edited. A
+// real application must never do this, because it bypasses the log.
+func (m *member) edit(args scenario.Words) error {
+	changes, err := pb.ConfChangesFromString(strings.Join(args, " "))
+	if err != nil {
+		return err
+	}
+	for _, change := range changes {
+		m.node.ApplyConfChange(pb.ConfChange{Type: change.Type, NodeID: change.NodeID})
+	}
+	return nil
 }
 
 func (m *member) showReady() {

@@ -17,6 +17,7 @@ type view struct {
 	member uint64 // the member to show in detail, or 0 for the overview
 
 	// topic selects what the overview is about: "progress", "votes", "voters", "reads", "leases" or "inputs".
+	// For a single member, the topic "loop" shows how Ready and Advance connect raft with its application.
 	topic string
 }
 
@@ -24,6 +25,7 @@ type view struct {
 var views = map[string]view{
 	"unstable":              {member: 3},
 	"raftlog":               {member: 1},
+	"ready_loop":            {member: 1, topic: "loop"},
 	"log_conflict":          {topic: "progress"},
 	"slow_follower":         {topic: "progress"},
 	"lost_messages":         {topic: "progress"},
@@ -34,6 +36,7 @@ var views = map[string]view{
 	"read_index_rounds":     {topic: "reads"},
 	"late_response":         {topic: "reads"},
 	"dead_machine":          {topic: "voters"},
+	"two_lists":             {topic: "voters"},
 	"two_changes":           {topic: "voters"},
 	"learner_promotion":     {topic: "voters"},
 	"joint_change_explicit": {topic: "voters"},

@@ -31,6 +31,9 @@ type Ruler struct {
 	MustSync bool   `json:"mustSync,omitempty"`
 	Broken   string `json:"broken,omitempty"` // what to mark as wrong: an entry ("storage 3") or a Part's name
 
+	// Loop holds the node's whole log, saved or not. If it is set, a box for raft is drawn in place of the ruler.
+	Loop []Box `json:"loop,omitempty"`
+
 	// Counter describes a state machine that counts entries. It is drawn in place of the Ready.
 	Counter map[string]any `json:"counter,omitempty"`
 
@@ -143,6 +146,9 @@ func (p *painter) rulerOf(c *cluster) (r Ruler, fault lang.Text) {
 	r.Snapshot = 0 // not worth showing, because it is merely the script's starting point
 	r.Offset = m.node.LogStatus().Unstable
 	r.Unstable = Boxes(entriesFrom(m.node, r.Offset))
+	if p.topic == "loop" {
+		r.Loop = Boxes(entriesFrom(m.node, m.node.LogStatus().First))
+	}
 	if p.ruler.Done < len(p.ruler.Ready) { // the previous frame's Ready is still being handled
 		r.Ready, r.Done, r.MustSync = p.ruler.Ready, p.ruler.Done, p.ruler.MustSync
 	}
@@ -323,4 +329,6 @@ var RulerWords = map[string]lang.Text{
 	"after":     {EN: "After the save", ZH: "保存之後"},
 	"send":      {EN: "Send", ZH: "送出"},
 	"apply":     {EN: "Apply", ZH: "套用"},
+	"inputs":    {EN: "proposals, messages, ticks", ZH: "提案、訊息、tick"},
+	"caller":    {EN: "application", ZH: "上層"},
 }

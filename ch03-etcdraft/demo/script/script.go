@@ -15,6 +15,7 @@
 //	propose WORD…                        propose each word
 //	propose-conf CHANGE… [v1|explicit]   propose changes such as "v1 l2 r3 u4"; a final v1 uses the
 //	                                     version 1 format, and explicit disables AutoLeave
+//	edit CHANGE…                         make such changes on this member only, without the log
 //	read CTX                             request a read index
 //	ready                                get a Ready and print it
 //	persist entries|hardstate|all        write part or all of the Ready to disk

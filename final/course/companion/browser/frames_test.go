@@ -127,3 +127,16 @@ func TestPresentationModeShowsOnlyThePicture(t *testing.T) {
 	b.press(kb.Escape)
 	b.waitFor(`$(".walk").checkVisibility() && !location.search.includes("present")`)
 }
+
+// In lesson 3, entries 3 to 6 reach the application in a Ready, and two majorities have no node in common.
+func TestTheLoopAndTheMajoritiesAreDrawn(t *testing.T) {
+	b := newTab(t, pages)
+	b.open("/en/ch03-etcdraft/README.md")
+
+	b.pressCue("the third Ready")
+	assert.Equal(t, []string{"raft", "Ready", "Advance"}, b.onStage(".headline"))
+	assert.Equal(t, []string{"3/t2", "4/t2", "5/t2", "6/t2"}, b.onStage("[data-part=apply] .committed"))
+
+	b.pressCue("No node is in both majorities")
+	assert.Equal(t, []string{"S1", "S4", "S2", "S3"}, b.onStage(".committed"))
+}

@@ -165,6 +165,12 @@ func TestAMessageTravelsBeforeItsReceiverChanges(t *testing.T) {
 func (b *tab) openRaftCue(id, sentence string) {
 	b.t.Helper()
 	b.open("/en/ch02-raft/book/en/" + id + ".md")
+	b.pressCue(sentence)
+}
+
+// pressCue presses the cue that contains the given text, and waits for its picture.
+func (b *tab) pressCue(sentence string) {
+	b.t.Helper()
 	b.waitSentence("")
 	eval[any](b, fmt.Sprintf(`$$(".cue").find(cue => cue.textContent.includes(%q)).click()`, sentence))
 	b.waitSentence(sentence)

@@ -7,7 +7,8 @@
 // ("S3"), an index ("4"), a detail below the logs ("next"), or the messages that have "arrived" or
 // are "waiting" in the network. If a mark has both nodes and an index or a detail, only the rows of
 // those nodes are highlighted. The word "timeline" selects the view in progress/timeline.js,
-// whatever the topic. A phone shows either the ring or the logs, whichever the mark is about.
+// whatever the topic, and the word "majorities" compares the candidates' lists of voters. A phone
+// shows either the ring or the logs, whichever the mark is about.
 //
 // A lesson can hide the fields of a Progress, which have the CSS class "internals".
 
@@ -77,7 +78,9 @@ const lastIndexOf = row => row.snapshot + row.log.length;
 export function Drawing(props) {
   const { state, states, step, mark } = props;
   const marks = parseMark(mark, state);
-  const View = marks.has("timeline") ? Timeline : (views[state.topic] ?? RingAndLogs);
+  let View = views[state.topic] ?? RingAndLogs;
+  if (marks.has("timeline")) View = Timeline;
+  if (marks.has("majorities")) View = Majorities;
   return html`<${View} ...${props} marks=${marks} previous=${states[step - 1]} />`;
 }
 
@@ -166,8 +169,6 @@ function loadOf(line, type, marked, say) {
       return { load: `${type} t${valueAfter("Term:")}`, look: "ballot" };
     case "MsgVoteResp":
       return { load: `${verdict} ${say(isRejected ? "no" : "vote")}`, look: "ballot" };
-    case "MsgPreVoteResp":
-      return { load: `${verdict} PreVote`, look: "plain" };
     case "MsgSnap":
       return { load: `${type} ${valueAfter("Index:")}`, look: "snapshot" };
     case "MsgHeartbeat":
@@ -452,4 +453,43 @@ function Seats({ row, caption, backers, marked, grid, say }) {
   }
 
   return html`<${Caption} text=${caption} />${sets.map(drawSet)}`;
+}
+
+// ---------- Two majorities ----------
+
+// Majorities draws a row for each node that has voted for itself, with the voters on that node's
+// list. Those that have voted for it are filled. Each node has a column, so that a node that is
+// part of both majorities would be filled in both rows.
+function Majorities({ state: { rows }, width, height, marks, say }) {
+  const rowHeight = height / 2;
+  const pitch = width / rows.length;
+  const r = rowHeight / 5.5;
+
+  function drawList(rival, n) {
+    const [names] = setsOf(rival);
+    const backers = rows.filter(row => row.vote === rival.vote).map(row => row.name);
+    const verdict = say(isMajority(names, backers) ? "majority" : "minority");
+
+    function drawSeat({ name }, i) {
+      if (!names.includes(name)) return null;
+      const look = backers.includes(name) ? `committed ${hue(rival.term)}` : "seat";
+      const x = (i + 0.5) * pitch;
+      return html`
+        ${marks.has(name) && html`<circle class="marked" cx=${x} r=${r + 7} />`}
+        <${Disc} text=${name} font="strong large" ...${{ x, r, look }} />
+      `;
+    }
+
+    return html`
+      <g transform="translate(0 ${(n + 0.5) * rowHeight})">
+        <text y=${-r - 18} class="soft large">${say("listOf", rival.name)}</text>
+        <rect class="thin" y=${-r - 10} width=${width} height=${2 * r + 20} rx=${r} />
+        ${rows.map(drawSeat)}
+        <text x=${width} y=${r + 29} class=${classes("end strong large", rival.broken && "bad")}>
+          ${say("votedFor", backers.length, names.length, rival.name, verdict)}
+        </text>
+      </g>
+    `;
+  }
+  return rows.filter(row => `S${row.vote}` === row.name).map(drawList);
 }

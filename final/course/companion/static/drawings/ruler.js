@@ -2,7 +2,8 @@
 // and committed indexes. The upper row holds the unstable entries and the lower row those in
 // Storage, each with its HardState on the right. When the demo is about the node's vote, the
 // candidates take the place of the log. At the bottom is the Ready that the node has handed out.
-// The Ready is drawn in parts, one for each step in handling it, such as saving or sending.
+// The Ready is drawn in parts, one for each step in handling it, such as saving or sending. If
+// state.loop is set, the two rows give way to a box for raft, with arrows for Ready and Advance.
 //
 // A lesson says what to highlight with a mark, which is a comma-separated list of any of these:
 // "applied", "committed", "offset", "hardstate", "snapshot", "mustsync", an entry such as "unstable
@@ -14,8 +15,9 @@
 // HardStates of the two rows.
 
 import { html } from "../vendor/preact-htm.js";
-import { Cross, Disc, Part, Tile } from "../draw.js";
-import { clamp, classes, fit, grown, hue, range, widthOf } from "../draw.js";
+import { Arrow, Cross, Disc, Part, Tile } from "../draw.js";
+import { centerOf, clamp, classes, fit, grown, hue, range, vertical, widthOf } from "../draw.js";
+import { Logs } from "../logs.js";
 import { thing } from "../motion.js";
 import { Bead } from "../requests.js";
 
@@ -36,6 +38,7 @@ import { Bead } from "../requests.js";
  * @property {ReadyPart[]} [ready] The four parts of the Ready, in the order they are handled.
  * @property {number} [done] How many of those parts have been handled.
  * @property {boolean} [mustSync]
+ * @property {Entry[]} [loop] The whole log, if raft is drawn as a box.
  * @property {{before: number, counted: number, first: number, after: number}} [counter] A counter's
  *   value and last entry at the start, the first entry of the Ready, and the value after that Ready.
  * @property {Object<string, boolean>} [votes] Whether each candidate has got the node's vote.
@@ -61,7 +64,7 @@ export function Drawing({ state, states, step, width, height, mark, say }) {
   const ReadyRow = view.wide ? Ready : PhoneReady;
 
   return html`
-    <${RowNames} ...${shared} node=${node} />
+    <${state.loop ? Loop : RowNames} ...${shared} node=${node} />
     ${view.showsLog && html`<${Log} ...${shared} />`}
     ${view.showsHardStates && html`<${HardStates} ...${shared} />`}
     ${state.votes && html`<${Candidates} ...${shared} />`}
@@ -79,7 +82,7 @@ function layout(state, states, width, height, isMarked) {
   const left = wide ? 116 : 64;
 
   // A phone has room for either the log or the HardStates.
-  const showsLog = !state.votes && (wide || !isMarked("hardstate"));
+  const showsLog = !state.votes && !state.loop && (wide || !isMarked("hardstate"));
   const showsHardStates = state.saved && (wide || !showsLog);
   const hardStateWidth = showsLog || !wide ? 168 : 0.33 * width;
 
@@ -122,6 +125,39 @@ function layout(state, states, width, height, isMarked) {
     storageY: upperY + rowHeight - 6,
     readyY,
   };
+}
+
+// Loop draws raft as a box that holds the log. Its inputs come from above. Below it, one arrow leads
+// to the first part of the Ready, and another leads back from the last part.
+function Loop({ state, view, say }) {
+  const { wide, width, readyY } = view;
+  const left = wide ? view.left + 6 : 0;
+  const box = { x: left, y: 0.25 * readyY, width: width - left, height: 0.48 * readyY };
+  const bottom = box.y + box.height;
+  const center = centerOf(box);
+  const labelY = (bottom + readyY) / 2;
+
+  const [lastSaved] = state.storage.at(-1);
+  const entries = state.loop.map(([index, term, text]) => {
+    const look = index <= state.committed ? "committed" : "disk";
+    return { index, term, text, state: index > lastSaved ? "memory" : look };
+  });
+  const rows = [{ name: state.node, snapshot: 1, commit: state.committed, entries }];
+
+  return html`
+    <text x=${center.x} y="16" class="mid strong large">${say("inputs")}</text>
+    <${Arrow} points=${vertical(center.x, 24, box.y - 3)} />
+    <rect class="thing" ...${box} rx="8" />
+    <text x=${left + 12} y=${box.y + 26} class="headline">raft</text>
+    <g transform="translate(${left} ${center.y - 42})">
+      <${Logs} rows=${rows} width=${box.width - 8} height=${76} narrowest=${40} atLeast=${6} />
+    </g>
+    <${Arrow} points=${vertical(left + 46, bottom, readyY - 5)} />
+    <text x=${left + 56} y=${labelY} class="headline">Ready</text>
+    <${Arrow} points=${vertical(width - 46, readyY - 5, bottom + 3)} />
+    <text x=${width - 56} y=${labelY} class="end headline">Advance</text>
+    ${!wide && html`<text x=${center.x} y=${readyY - 9} class="mid soft">${say("caller")}</text>`}
+  `;
 }
 
 function RowNames({ node, view, say }) {
@@ -466,7 +502,8 @@ function titleOf(i, state, say) {
 
 // Ready draws the parts of the Ready from left to right.
 function Ready({ state, view, isMarked, say }) {
-  const heading = html`<${Part} y=${20} name="Ready" rule=${-14} width=${view.width} />`;
+  const title = state.loop ? { name: say("caller") } : { name: "Ready", rule: -14 };
+  const heading = html`<${Part} y=${20} width=${view.width} ...${title} />`;
   const left = view.left + 6;
   if (!state.ready) {
     return html`
@@ -684,7 +721,9 @@ function PhoneReady({ state, view: { width }, isMarked, say }) {
         ${look &&
         html`<rect class=${look} x="-4" width=${width + 8} height=${lineHeight} rx="5" />`}
         <text y="15" class="strong">${titleOf(i, state, say)}</text>
-        <text x="122" y="15">${fit(values.join(", "), room)}</text>
+        <text x="122" y="15" class=${fields[0]?.[0].toLowerCase()}
+          >${fit(values.join(", "), room)}</text
+        >
       </g>
     `;
   }
