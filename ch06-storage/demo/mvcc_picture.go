@@ -175,6 +175,7 @@ var historyWords = map[string]lang.Text{
 	"memory":     {EN: "in memory", ZH: "在記憶體中"},
 	"records":    {EN: "Changes", ZH: "變更"},
 	"bucket":     {EN: "records in a file", ZH: "檔案中的記錄"},
+	"client":     {EN: "Client has seen", ZH: "客戶端已收到"},
 	"write":      {EN: "Now: {}", ZH: "現在：{}"},
 	"read":       {EN: "Read at {}", ZH: "在{}讀取"},
 	"compact":    {EN: "Compact at {}", ZH: "在{}壓縮"},

@@ -247,8 +247,8 @@ var (
 		ZH: "%s不在watch的區間內。%s不會收到事件，仍然是synced。",
 	}
 	watchOverflows = lang.Text{
-		EN: "%s does not fit. %s becomes a victim, and remembers only revision %d.",
-		ZH: "stream放不下%s。%s成為victim，只記住%d這個數字。",
+		EN: "%s does not fit. %s becomes a victim at revision %d.",
+		ZH: "stream放不下%s。%s在revision %d成為victim。",
 	}
 	watchPassesBy = lang.Text{
 		EN: "%s goes only into the history. The write does not wait for %s.",

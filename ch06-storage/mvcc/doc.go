@@ -50,8 +50,9 @@
 //  4. The receiver calls Take, which empties the outbox.
 //
 // Watchers that are served in this way are called synced. If a receiver is slow, its outbox fills up
-// and its watchers become victims, which remember only the next revision that they need. Once the
-// receiver has emptied the outbox, they become unsynced, as is any watcher that starts in the past.
+// and its watchers become victims, which remember only the next revision that they need. (In etcd, a
+// victim also keeps the events that did not fit.) Once the receiver has emptied the outbox, they
+// become unsynced, as is any watcher that starts in the past.
 // A goroutine called the sync loop reads the history from disk for unsynced watchers until they have
 // caught up. A slow receiver therefore uses a bounded amount of memory, and does not delay others.
 //

@@ -218,3 +218,10 @@ func TestABadRunIsRefused(t *testing.T) {
 func TestThePlaygroundNeedsNoSources(t *testing.T) {
 	require.Equal(t, http.StatusOK, visit(New(Options{}), "/zh-TW/playground").Code)
 }
+
+// Lesson 2 must link to the playground in the reader's language, and a lesson that does not ask for it must not.
+func TestLesson2LeadsToThePlayground(t *testing.T) {
+	const button = `class="button" href="/zh-CN/playground"`
+	require.Contains(t, visit(thesePages(), "/zh-CN/ch02-raft/README.zh-CN.md").Body.String(), button)
+	require.NotContains(t, visit(thesePages(), "/zh-CN/ch06-storage/README.zh-CN.md").Body.String(), button)
+}

@@ -80,6 +80,7 @@ type part struct {
 	Code        *code     // a stop's code, or nil
 	Versions    *versions // etcd's code, or nil
 	Level       string    // the ID of the game's level for the bug that the section plants, if there is one
+	Playground  bool      // whether the section ends with a link to the playground
 	Recording   string    // the ID of the recording whose lines are lit at first, if there is one
 	HTML        template.HTML
 }
@@ -230,6 +231,7 @@ func (c *companion) part(p *page, w, english walk.Walk, i int, chunk walk.Text) 
 		body = excerpt.ReplaceAllString(body, "")
 	}
 	result.Level = levelFor(body)
+	result.Playground = strings.Contains(body, "<!-- playground -->")
 	body = strings.ReplaceAll(body, "<!-- no picture -->", `<hr class="no-picture" hidden>`)
 	body = pictured.ReplaceAllString(body, foldedListing.In(p.In))
 	result.HTML = markdown(figure.ReplaceAllString(body, ""))

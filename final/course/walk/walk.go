@@ -40,6 +40,8 @@
 // pages then fold it. If a lesson moves on to something that no picture shows, put <!-- no picture -->
 // after that paragraph. The picture is then hidden until the next cue.
 //
+// On the web pages, a section that contains <!-- playground --> ends with a link to the Raft playground.
+//
 // At a stop, the web pages show etcd's code by default. If the stop links to a line of it, that line is
 // highlighted, and is never folded away. If the link has a title, the title appears as a note below the line, so
 // it must make sense by itself. A title contains no double quotes, parentheses or "|". In a numbered step, a link

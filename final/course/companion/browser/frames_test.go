@@ -101,6 +101,15 @@ func TestTheHandleDragsACompaction(t *testing.T) {
 	b.waitFor(`$('[data-record="2.0"] .broken') && $("#code .cut")`)
 }
 
+// Lesson 6 begins by asking what a map can tell a client. Until the text answers, the picture must show only what is in
+// the map, and not the overwritten value M.
+func TestTheMapHidesTheHistory(t *testing.T) {
+	b := newTab(t, pages)
+	b.open("/en/ch06-storage/README.md")
+	b.waitFor(`$(".stage")?.textContent.includes('data["size"] = "L"')`)
+	assert.NotContains(t, eval[string](b, `$(".stage").textContent`), "size=M")
+}
+
 // The picture shows the channels between two members. If the reader cuts "stream msgapp", an append falls back to
 // "stream message". Once the channel is restored, a message must arrive on it again.
 func TestAChannelIsCutAndRestored(t *testing.T) {

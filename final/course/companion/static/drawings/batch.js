@@ -95,7 +95,7 @@ function Tray({ row, marked, view }) {
   if (row === "read" && !marked) return null;
 
   const width = view.right - view.left + (view.wide ? -2 : 6);
-  const look = `${marked ? "marked" : "behind"} ${row}-row`;
+  const look = marked ? "marked" : "behind";
   return html`<${Backdrop} x=${view.left - 6} ...${{ row, width, look, view }} />`;
 }
 
@@ -127,11 +127,7 @@ function RowName({ row, state, view, say }) {
   const y = view.rowY(row) + (view.roomy ? -4 : 5);
   const note = view.roomy && say(row === "read" && state.older ? "older" : row + " note");
   const rule = row !== "batch" && view.rowY(row) - view.rowHeight / 2;
-  return html`
-    <g class="${row}-row">
-      <${Part} name=${say(row)} width=${view.width} ...${{ y, note, rule }} />
-    </g>
-  `;
+  return html`<${Part} name=${say(row)} width=${view.width} ...${{ y, note, rule }} />`;
 }
 
 const sourceOf = (rev, state) => (rev in state.buffer ? "buffer" : "file");
@@ -161,7 +157,7 @@ function ReadArrow({ rev, state, view }) {
   const from = view.rowY(source) - view.boxHeight / 2;
   const to = view.rowY("read") + view.boxHeight / 2;
   return html`
-    <g class="t0 read-row">
+    <g class="t0">
       <path class="message" d="M${x} ${from}V${to + 7}" />
       <path class="head" d="M${x} ${to + 2}l-4 7h8z" />
     </g>
@@ -200,7 +196,7 @@ function Record({ row, rev, text, look = looks[row], state, view, say }) {
 
   return html`
     <g
-      class="${look} t0 ${row}-row"
+      class="${look} t0"
       transform="translate(${view.columnX(rev)} ${view.rowY(row)})"
       ...${motionOf(row, rev, state)}
     >

@@ -7,7 +7,8 @@
 // crashes and restarts. The last row shows the entries of the WAL in the frames around that crash,
 // and otherwise the bbolt key of one record, byte by byte.
 //
-// A mark lists the revisions of the records to highlight, separated by commas.
+// A mark lists the revisions of the records to highlight, separated by commas. The mark "map"
+// shows instead what a plain map would keep of all the demo's writes.
 
 import { html, useState } from "../vendor/preact-htm.js";
 import { Arrow, Cross, Disc, Handle, NumberLine, Part, Tile } from "../draw.js";
@@ -65,6 +66,8 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
   const columns = [...records, ...lost.map(record => ({ ...record, gone: true }))];
 
   const shared = { state, view, isMarked, say };
+  if (mark === "map") return html`<${PlainMap} ...${shared} />`;
+
   return html`
     ${view.wide && html`<${RowNames} ...${shared} />`}
     <${Axis} ...${shared} />
@@ -124,6 +127,40 @@ function layout(state, frames, step, width, height) {
   };
 }
 
+// PlainMap draws the last value of each key. Below that is a client that has seen only the first
+// revision, with a question mark in place of each later record.
+function PlainMap({ view, say }) {
+  const { left, width, keysY, recordsY, columnWidth, allRecords } = view;
+  const values = new Map(allRecords.map(record => [record.key, record.value]));
+
+  function drawPair([key, value]) {
+    const box = { x: left + 5, y: view.laneY(key) - 20, width: width - left - 10, height: 34 };
+    const text = `data["${key}"] = "${value}"`;
+    return html`<${Tile} look="memory t0" font="mono" rx="6" text=${text} ...${box} />`;
+  }
+
+  function drawEvent({ rev, main, key, value }) {
+    const isSeen = main === view.mains[0];
+    const box = { x: view.columnX(rev) + 5, y: recordsY, width: columnWidth - 10, height: 50 };
+    const pair = view.wide ? `${key}=${value}` : value;
+    const look = isSeen ? { outline: "record", text: pair } : { outline: "marked", text: "?" };
+    return html`<${Tile} font="mono" rx="6" ...${look} ...${box} />`;
+  }
+
+  const client = { y: recordsY + (view.wide ? 30 : 72), rule: recordsY - 14, width };
+  return html`
+    ${view.wide &&
+    html`<${Part} y=${view.axisY + 5} name=${say("revision")} />
+      <${Part} y=${keysY + 5} name="map" note=${say("memory")} />`}
+    <${Axis} state=${{ rev: view.mains.at(-1) }} ...${{ view, say }} />
+    ${[...values].map(drawPair)}
+    <g class="returning-client">
+      <${Part} name=${say("client")} ...${client} />
+      ${allRecords.map(drawEvent)}
+    </g>
+  `;
+}
+
 function RowNames({ view, say }) {
   const { width, axisY, keysY, keysRuleY, recordsY } = view;
   const index = { y: keysY - 4, name: say("index"), note: say("memory"), rule: keysRuleY };
@@ -131,7 +168,7 @@ function RowNames({ view, say }) {
     <${Part} y=${axisY + 5} name=${say("revision")} />
     <g class="key-index"><${Part} ...${index} width=${width} /></g>
     <${Part} y=${recordsY + 14} name=${say("records")} rule=${recordsY - 14} width=${width} />
-    <text y=${recordsY + 32} class="faint record-detail">${say("bucket")}</text>
+    <text y=${recordsY + 32} class="faint">${say("bucket")}</text>
   `;
 }
 
@@ -337,12 +374,12 @@ function Record({ record, state, view, isMarked, say, onChoose }) {
         </g>
         <g class="${look} t0">
           <rect />
-          <text x="8" y="19" class="mono strong record-detail">${record.rev}</text>
+          <text x="8" y="19" class="mono strong">${record.rev}</text>
           <text x="8" y="39" class="mono">${content}</text>
-          ${view.wide && html`<text x="8" y="58" class="axis record-detail">${details}</text>`}
+          ${view.wide && html`<text x="8" y="58" class="axis">${details}</text>`}
           ${view.wide &&
           version &&
-          html`<text x="8" y="75" class="axis record-detail">${version}</text>`}
+          html`<text x="8" y="75" class="axis">${version}</text>`}
         </g>
       </g>
       ${isBroken && html`<${Cross} x=${width - 14} y=${14} r=${6} />`}
