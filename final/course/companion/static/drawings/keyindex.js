@@ -377,9 +377,7 @@ function Record({ record, state, view, isMarked, say, onChoose }) {
           <text x="8" y="19" class="mono strong">${record.rev}</text>
           <text x="8" y="39" class="mono">${content}</text>
           ${view.wide && html`<text x="8" y="58" class="axis">${details}</text>`}
-          ${view.wide &&
-          version &&
-          html`<text x="8" y="75" class="axis">${version}</text>`}
+          ${view.wide && version && html`<text x="8" y="75" class="axis">${version}</text>`}
         </g>
       </g>
       ${isBroken && html`<${Cross} x=${width - 14} y=${14} r=${6} />`}
