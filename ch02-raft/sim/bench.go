@@ -143,6 +143,14 @@ func (b *Bench) Sync(id uint64) {
 // reach the disk before the crash. The remaining records are lost.
 func (b *Bench) Crash(id uint64, keep int) { b.crash(b.members[id-1], keep) }
 
+// Forget removes the last count entries from the disk of a server that is down. Raft assumes that this
+// never happens, so an invariant may be violated later. The cluster then keeps running (see [Bench.Tolerate]).
+func (b *Bench) Forget(id uint64, count int) {
+	stored := &b.members[id-1].disk.synced
+	stored.Entries = stored.Entries[:max(0, len(stored.Entries)-count)]
+	b.Tolerate()
+}
+
 // Start starts a server from the state on its disk.
 func (b *Bench) Start(id uint64) { b.start(b.members[id-1]) }
 

@@ -101,7 +101,7 @@ var (
 		},
 		"buffer":       {EN: "Buffer", ZH: "緩衝區"},
 		"written":      {EN: "Written", ZH: "已寫入"},
-		"synced":       {EN: "Synced", ZH: "已同步"},
+		"synced":       {EN: "Synced", ZH: "已落盤"},
 		"process":      {EN: "in the process", ZH: "在行程中"},
 		"cache":        {EN: "in the OS cache", ZH: "在系統快取中"},
 		"disk":         {EN: "on disk", ZH: "在磁碟上"},

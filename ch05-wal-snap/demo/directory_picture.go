@@ -210,8 +210,8 @@ var (
 		ZH: "沒有快照時，所有日誌檔案都鎖著，一個也清理不掉。",
 	}
 	isReleased = lang.Text{
-		EN: "Snapshot 8 has released the two oldest segments.",
-		ZH: "快照8釋放了最舊的兩個日誌檔案。",
+		EN: "The snapshot has released the segments that hold only older entries.",
+		ZH: "快照釋放了只含更早條目的日誌檔案。",
 	}
 	isPurged = lang.Text{
 		EN: "The purge removes the segments that are not locked.",

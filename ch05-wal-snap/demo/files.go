@@ -11,8 +11,8 @@ import (
 var (
 	filesAbout  = lang.Text{EN: "which files a restart needs", ZH: "重新啟動需要哪些檔案"}
 	filesPurged = lang.Text{
-		EN: "1. A member has entries 1 to 11. Its snapshot and its database are at index 8:",
-		ZH: "1. 成員有條目1到11，快照和資料庫都在索引8：",
+		EN: "1. A member has entries 1 to 8. Its snapshot and its database are at index 5:",
+		ZH: "1. 成員有條目1到8，快照和資料庫都在索引5：",
 	}
 	filesDeleted = lang.Text{
 		EN: "2. After the purge, one more file is deleted by hand, and the member restarts:",
@@ -38,7 +38,7 @@ func playFiles(story lang.Story) error {
 	story.Draw("purged", purged.gives("", whole, false), isPurged)
 
 	story.Title(filesDeleted)
-	files := []string{dbPath, snapDir + "/" + snap.FileName(1, 8)}
+	files := []string{dbPath, snapDir + "/" + snap.FileName(1, 5)}
 	for _, segment := range play.Get(m.disk.ReadDir(walDir)) {
 		files = append(files, walDir+"/"+segment.Name())
 	}
@@ -69,13 +69,13 @@ func playFiles(story lang.Story) error {
 	return nil
 }
 
-// memberWithFiles returns a running member with 11 entries, and with a snapshot and a database at
-// index 8.
+// memberWithFiles returns a running member with 8 entries, and with a snapshot and a database at
+// index 5.
 func memberWithFiles() *member {
 	m := newMember(0, smallSegment)
-	must(m.startWith(8))
-	must(m.write(dbPath, 0, []byte{8}))
-	must(m.log.SaveSnapshot(snapshotAt(8)))
-	must(m.save(9, 11))
+	must(m.startWith(5))
+	must(m.write(dbPath, 0, []byte{5}))
+	must(m.log.SaveSnapshot(snapshotAt(5)))
+	must(m.save(6, 8))
 	return m
 }

@@ -245,6 +245,21 @@ func (d damage) frame(m *member, kind string, applied uint64) logFrame {
 	return compare(intact, m.segment().Seen, kind, d.at, applied)
 }
 
+// lostSector returns a segment whose last entry spans three sectors, and a copy of it in which the
+// middle sector holds only zeros.
+func lostSector() (intact, damaged []byte) {
+	intact = memberWithData(1200).segment().Seen
+	damaged = slices.Clone(intact)
+	clear(damaged[sectorBytes : 2*sectorBytes])
+	return intact, damaged
+}
+
+// drawLostSector draws the segments of [lostSector], and what a restart does with the damaged one.
+func drawLostSector(story lang.Story) {
+	intact, damaged := lostSector()
+	story.Draw("sectors", compare(intact, damaged, "sector", sectorBytes, 0), isAmbiguous)
+}
+
 // sentence returns the caption for a frame that shows damage.
 func (f logFrame) sentence() lang.Text {
 	switch {
@@ -302,6 +317,10 @@ var (
 		EN: "A record is malformed, and a crash cannot explain it.",
 		ZH: "記錄的格式不對，而且不是當機造成的。",
 	}
+	isAmbiguous = lang.Text{
+		EN: "A power failure and a faulty disk can leave the same bytes.",
+		ZH: "斷電和磁碟故障可能留下完全相同的位元組。",
+	}
 	isSilentlyLost = lang.Text{
 		EN: "The member starts, but has lost synced entries.",
 		ZH: "成員啟動了，卻遺失了已同步的條目。",
@@ -324,8 +343,8 @@ var (
 	}
 	logWords = withWords(recordWords, map[string]lang.Text{
 		"hint": {
-			EN: "Step through five kinds of damage. A real restart gives each verdict.",
-			ZH: "逐步查看五種損壞。每個結論都來自真正的重新啟動。",
+			EN: "Step through the kinds of damage. A real restart gives each verdict.",
+			ZH: "逐步查看各種損壞。每個結論都來自真正的重新啟動。",
 		},
 		"replay":    {EN: "The log", ZH: "讀出的日誌"},
 		"so far":    {EN: "after each entry", ZH: "每讀一個條目後"},
@@ -334,6 +353,10 @@ var (
 		"dropped":   {EN: "dropped", ZH: "被丟棄"},
 		"file":      {EN: "the file", ZH: "日誌檔案"},
 		"sector":    {EN: "byte 512", ZH: "位置512"},
+		"sector n":  {EN: "sector {}", ZH: "磁區{}"},
+		"meant":     {EN: "What Save writes", ZH: "Save要寫的內容"},
+		"torn-row":  {EN: "The power fails during the sync", ZH: "落盤途中斷電"},
+		"lost-row":  {EN: "The sync finishes, then the disk fails", ZH: "落盤之後，磁碟出了故障"},
 		"cut":       {EN: "Power cut at {}", ZH: "寫到{}時斷電"},
 		"flip":      {EN: "Flip a bit in byte {}", ZH: "翻轉位元組{}的一個位元"},
 		"was":       {EN: "should be {}", ZH: "應為 {}"},

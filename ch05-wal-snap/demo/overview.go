@@ -36,8 +36,8 @@ var Overview = play.Overview{
 		},
 		{
 			Intro: lang.Text{
-				EN: "Finally, the log cannot grow forever. A snapshot saves the state up to some entry, so that older log files can be deleted. Here a purge leaves two of four files, and a restart needs only the snapshot and the entries after it.",
-				ZH: "最後，日誌不能無限增長。快照保存了截至某個條目的狀態，更早的日誌檔案就可以刪除。下面的四個檔案在清理（purge）後剩下兩個，重新啟動時只需要快照和它之後的條目。",
+				EN: "Finally, the log cannot grow forever. A snapshot saves the state up to some entry, so that older log files can be deleted. Here a purge deletes the oldest of three files, and a restart needs only the snapshot and the entries after it.",
+				ZH: "最後，日誌不能無限增長。快照保存了截至某個條目的狀態，更早的日誌檔案就可以刪除。下面的三個檔案在清理（purge）後剩下兩個，重新啟動時只需要快照和它之後的條目。",
 			},
 			Demo: "files 1",
 		},

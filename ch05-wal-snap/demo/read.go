@@ -57,6 +57,7 @@ func playRead(story lang.Story) error {
 	showLost(story, damage{at: entry2, bytes: zeros})
 	showLength(story, readZeroLength, "zero length", damage{at: entry2, bytes: zeros[:8]})
 	showLength(story, readLongLength, "long length", damage{at: entry2 + 3, bytes: []byte{2}})
+	drawLostSector(story)
 	return nil
 }
 
@@ -140,11 +141,15 @@ type damage struct {
 
 // undamagedMember returns a stopped member that has a log of three entries. Entry 3 is long enough to
 // reach into the second sector of the disk, so a power failure can tear it.
-func undamagedMember() *member {
+func undamagedMember() *member { return memberWithData(332) }
+
+// memberWithData returns a stopped member that has a log of three entries, the last of which has the
+// given number of bytes of data.
+func memberWithData(size int) *member {
 	m := newMember(0, largeSegment)
 	must(m.startWith(2))
 
-	long := raftpb.Entry{Index: 3, Term: 1, Data: bytes.Repeat([]byte("x"), 332)}
+	long := raftpb.Entry{Index: 3, Term: 1, Data: bytes.Repeat([]byte("x"), size)}
 	must(m.log.Save(committed(2), []raftpb.Entry{long}))
 	must(m.log.Close())
 	return m

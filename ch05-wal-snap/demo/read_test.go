@@ -11,7 +11,7 @@ import (
 )
 
 // The lesson says that etcd repairs a log whose last entry is torn, and refuses a log with a changed byte. The
-// test gives Debian's etcd the two damaged logs that the lesson draws, in which the damage is at offset f.At.
+// test gives Debian's etcd the damaged logs that the lesson draws, in which the damage is at offset f.At.
 // A repair truncates the file after its last intact record (at offset f.Read), and keeps the original as a
 // .broken file.
 func TestRealEtcdJudgesTheLogsOfTheLessonAsWeDo(t *testing.T) {
@@ -29,6 +29,16 @@ func TestRealEtcdJudgesTheLogsOfTheLessonAsWeDo(t *testing.T) {
 		require.Contains(t, log, "repaired WAL")
 		require.Equal(t, torn[:f.Read], contentsOf(t, file))
 		require.Equal(t, torn, contentsOf(t, file+".broken"))
+	})
+
+	t.Run("an entry without its middle sector is cut off", func(t *testing.T) {
+		f := frames["sectors"]
+		_, damaged := lostSector()
+
+		_, file := runRealEtcdOn(t, damaged)
+
+		require.Equal(t, repairs, f.Restart.Verdict)
+		require.Equal(t, damaged[:f.Read], contentsOf(t, file))
 	})
 
 	t.Run("a changed byte is refused", func(t *testing.T) {

@@ -158,8 +158,11 @@ func (p *Player) cutWhere(cut func(from, to uint64) bool) {
 
 func (p *Player) crash(args Words) {
 	id := p.server(args.At(0))
-	keep := args[1:].Options("keep").Number("keep", 0)
-	p.bench.Crash(id, int(keep))
+	options := args[1:].Options("keep", "forget")
+	p.bench.Crash(id, int(options.Number("keep", 0)))
+	if options.Has("forget") {
+		p.bench.Forget(id, int(options.Number("forget", 0)))
+	}
 }
 
 func (p *Player) propose(args Words) {

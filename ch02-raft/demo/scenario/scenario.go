@@ -38,6 +38,7 @@
 //	sync N                   complete N's pending writes
 //	fast N                   complete N's pending writes, and stop holding them up
 //	crash N [keep=COUNT]     crash N; only COUNT of the records that it is writing survive (default 0)
+//	crash N forget=COUNT     crash N, and make its disk lose the last COUNT entries, although they were synced
 //	restart N                restart N from its disk
 //	propose N KEY=VALUE      send a client's write to N
 //	read N KEY [local]       send a client's read to N; with local, N does not consult other servers
@@ -49,7 +50,8 @@
 //	       last N INDEX | first N INDEX | value N KEY=VALUE | answer REQUEST WORD |
 //	       wire COUNT | linearizable | not linearizable
 //
-// If an invariant is violated, the violation is printed at that point and the script ends.
+// If an invariant is violated, the violation is printed at that point and the script ends. After a crash
+// with "forget", the script continues instead, in order to show the consequences.
 //
 // Chapter 3 has scripts in the same format but with different commands. The player for those scripts is
 // also built on [Replay] and [Execute].

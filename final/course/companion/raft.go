@@ -45,7 +45,7 @@ var demoTopics = []struct {
 }{
 	{lang.Text{EN: "Electing a leader", ZH: "選舉Leader"}, []string{"election", "sizes"}},
 	{lang.Text{EN: "Replicating writes", ZH: "複製日誌"}, []string{"replication"}},
-	{lang.Text{EN: "When a write is committed", ZH: "何時才算提交"}, []string{"figure8"}},
+	{lang.Text{EN: "When a write is committed", ZH: "何時才算提交"}, []string{"figure8", "forget"}},
 	{lang.Text{EN: "Network failures", ZH: "網路故障"}, []string{"partition", "minority", "prevote"}},
 	{lang.Text{EN: "Snapshots", ZH: "快照"}, []string{"snapshot"}},
 	{lang.Text{EN: "Reads", ZH: "讀取"}, []string{"linearizable", "readonly"}},

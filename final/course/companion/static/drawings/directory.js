@@ -125,7 +125,7 @@ function layout(state, states, width, height) {
   const callsHeight = wide ? 104 : 64;
   const rows = rowsOf(state);
   const fileRows = state.call ? Math.max(...calls.map(call => rowsOf(call).length)) : rows.length;
-  const resultHeight = alike.some(other => other.found) ? 72 : 0;
+  const resultHeight = alike.some(other => other.found) ? 80 : 0;
   const room = height - top - (state.call ? callsHeight : resultHeight);
   const rowHeight = Math.min(wide ? 96 : 44, room / (fileRows + outcomes.length));
   const rowY = row => top + row * rowHeight;
@@ -179,7 +179,7 @@ function Bar({ labels, view, ...box }) {
   const height = view.boxHeight;
   const roomAfter = view.width - x - width - 8;
   const label =
-    labels.find(text => widthOf(text) + 4 <= Math.max(width, roomAfter)) ?? labels.at(-1);
+    labels.find(text => widthOf(text) + 12 <= Math.max(width, roomAfter)) ?? labels.at(-1);
   if (widthOf(label) + 4 <= width)
     return html`<${Box} labels=${[label]} height=${height} ...${box} />`;
 
@@ -229,7 +229,7 @@ function Lock({ x, y, ...rest }) {
 
 function Diamond({ x, y, look, isMarked, motion }) {
   return html`
-    ${isMarked && html`<circle class="marked" cx=${x} cy=${y} r="12" />`}
+    ${isMarked && html`<circle class="marked" cx=${x} cy=${y} r="10" />`}
     <g class="${look} t0 snap-record" ...${motion}><path d="M${x} ${y - 7}l6 7l-6 7l-6 -7z" /></g>
   `;
 }
@@ -342,7 +342,7 @@ function Segment({ file, row, state, view, mark, say }) {
     };
     if (isDiamond(record)) {
       const look = lookOf(file, isUnsynced, "committed");
-      const y = view.wide ? height / 2 : height - 2; // Narrow entries need all of their width.
+      const y = height + 3; // This is below the labels of the entries.
       return html`<${Diamond} x=${x + width + 2} y=${y} look=${look} ...${shared} />`;
     }
 
@@ -355,7 +355,7 @@ function Segment({ file, row, state, view, mark, say }) {
 
   const zeros = { x: end, width: view.width - end, height, labels: [say("zeros")], font: "" };
   const lineEnd = file.gone ? records[0].x : end - 4;
-  const hasZeros = file.zeros && zeros.width > 0;
+  const hasZeros = file.zeros && !file.gone && zeros.width > 0;
   const note = file.gone ? say("gone") : records.length === 0 && say("empty");
   return html`
     ${view.hasAxis && html`<path class="thin" d="M${view.left} ${height / 2}H${lineEnd}" />`}

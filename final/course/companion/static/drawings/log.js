@@ -2,7 +2,7 @@
 // three lanes: the process's buffer, the page cache and the disk. Otherwise they are in one row,
 // and the file may be damaged. Below the records are the bytes of one of them, the error that the
 // damage causes, and what a restart finds. For an intact file, the drawing shows instead how each
-// record changes the log that is being read.
+// record changes the log that is being read. If a whole sector is missing, it shows the sectors.
 //
 // A mark names what to highlight. It is the offset of a record, optionally followed by one of its
 // fields, as in "64 checksum". The mark "torn" highlights the conditions for a torn write.
@@ -54,7 +54,7 @@ const maxDrawnBytes = 64; // A longer record is shortened, and drawn with a brea
 const maxListedBytes = 32; // Of a longer record, the bytes in the middle are not listed.
 const zerosDrawn = 28; // The number of bytes to draw after the last record, except on a phone.
 const sectorBytes = 512;
-const headerRecords = 3; // Every log begins with these. A phone omits them unless there is damage.
+const headerRecords = 3; // Every log begins with these. A phone omits them, unless a bit flips.
 
 // lanes lists the places that hold a record during WAL.Save, from top to bottom. The field "note"
 // says where the data is, and "next" is the system call that moves the data to the lane below.
@@ -84,6 +84,8 @@ function listedBytes(hex) {
 /** @param {import("../pane.js").DrawingProps<LogFrame>} props */
 export function Drawing({ state, frames, step, width, height, mark, say, go }) {
   const [clicked, setClicked] = useState();
+  if (state.damage === "sector") return html`<${Sectors} ...${{ state, width, height, say }} />`;
+
   const view = layout(state, frames, width, height);
   const { records } = view;
 
@@ -142,7 +144,7 @@ function layout(state, frames, width, height) {
   const left = wide ? 116 : phoneLeft;
 
   // All frames share the scale at which the longest file fits.
-  const visible = (all = []) => (!wide && !state.damage ? all.slice(headerRecords) : all);
+  const visible = (all = []) => (wide || state.damage === "flip" ? all : all.slice(headerRecords));
   const records = visible(state.records ?? frames[0].state.records);
   const lengths = frames.map(frame => drawnBytes(visible(frame.state.records), Infinity));
   const byteWidth = (width - left) / (Math.max(...lengths) + (isSaving || !wide ? 2 : zerosDrawn));
@@ -241,19 +243,8 @@ function SaveLanes({ view, say }) {
 
 // Entry draws a log entry that is centered on x, y.
 function Entry({ text, look, x, y, width, height = 26, motion }) {
-  const box = around(x, y, width, height);
-  return html`
-    <${Tile}
-      look="${look} ${hueOf(text)}"
-      font="strong"
-      rx="4"
-      drop=${5}
-      ...${box}
-      ...${{ text, motion }}
-    >
-      ${look === "missing" && html`<path class="broken" d="M${box.x} ${y + 9}l${width} -18" />`}
-    <//>
-  `;
+  const tile = { ...around(x, y, width, height), text, motion };
+  return html`<${Tile} look="${look} ${hueOf(text)}" font="strong" rx="4" drop=${5} ...${tile} />`;
 }
 
 // Replay shows how reading the file rebuilds the log. Under each record that holds an entry, it
@@ -320,6 +311,54 @@ function FileRow({ view, say }) {
   `;
 }
 
+// sectorRows names the rows of the component Sectors. The first is what Save writes, and the others
+// are two ways to lose a sector of it.
+const sectorRows = ["meant", "torn-row", "lost-row"];
+
+// Sectors draws the first three sectors of the file to scale, once for each of sectorRows. A row's
+// name is also its CSS class.
+function Sectors({ state, width, height, say }) {
+  const pitch = Math.min(150, height / sectorRows.length);
+  const rowHeight = 0.42 * pitch;
+  const boxOf = (at, size) => ({
+    x: (at * width) / (3 * sectorBytes),
+    y: 26,
+    width: (size * width) / (3 * sectorBytes),
+    height: rowHeight,
+    rx: 3,
+  });
+  const last = state.records.findLast(holdsEntries);
+
+  const drawRecord = record =>
+    html`<${Tile}
+      look=${holdsEntries(record) ? "disk " + hueOf(record.text) : "neutral"}
+      ...${boxOf(record.at, record.size)}
+    />`;
+
+  function drawSector(i, row) {
+    const box = boxOf(i * sectorBytes, sectorBytes);
+    const isMissing = row > 0 && i * sectorBytes === state.at;
+    const x = box.x + box.width / 2;
+    return html`
+      ${isMissing && html`<rect class="blank" ...${box} /><${Tile} look="gone" ...${box} />`}
+      <rect class=${isMissing ? "broken" : "drawn"} ...${box} />
+      <text x=${x} y=${31 + rowHeight / 2} class=${classes("mid strong", isMissing && "bad")}>
+        ${isMissing ? "✕ " + say("zeros") : last.text}
+      </text>
+      <text x=${x} y=${41 + rowHeight} class="mid axis">${say("sector n", i + 1)}</text>
+    `;
+  }
+
+  return sectorRows.map(
+    (name, row) => html`
+      <g class=${name} transform="translate(0 ${row * pitch})">
+        <text y="18" class="strong large">${say(name)}</text>
+        ${state.records.map(drawRecord)} ${range(0, 3).map(i => drawSector(i, row))}
+      </g>
+    `,
+  );
+}
+
 // lookOf returns the CSS class that shows how durable a record is, or "" for a plain box. The file
 // holds only zeros from the offset state.zeros on, and a restart can read it up to the offset
 // state.read. isChosen is true for the record whose bytes are shown, which is the damaged one if
@@ -345,7 +384,8 @@ function Record({ record, isChosen, isMarked, state, view, onPress }) {
   const plainLook = at >= state.read ? "thin" : "record";
   const isUnreadable = at === state.read && state.restart.reason && at < state.zeros;
 
-  const labels = [text, text.split("(")[0], text.replace(/\/t\d| /g, ""), text.slice(0, 4)];
+  const name = text.replace(/data|shot.*/, ""); // This gives "meta" and "snap".
+  const labels = [name, name.replace(/\/t\d| /g, ""), name.slice(0, 4)];
   const label = labels.find(candidate => widthOf(candidate) <= width + 3);
   const labelLook = holdsEntries(record) ? "strong" : "soft";
 
@@ -629,7 +669,8 @@ function Damage({ state, frames, step, view, say, go }) {
   const offset = state.at ?? 0;
   const halfByte = view.byteWidth / 2;
   const x = view.x(offset) + (state.damage === "flip" ? halfByte : 0);
-  if (stops.length <= 1) return html`<${Cross} x=${x + halfByte} y=${view.top - 12} r=${6} />`;
+  const crossX = x + (offset === sectorBytes ? 14 : halfByte); // Keep clear of the sector's line.
+  if (stops.length <= 1) return html`<${Cross} x=${crossX} y=${view.top - 12} r=${6} />`;
 
   const { bottom, width } = view;
   const label = say(state.damage, offset);
