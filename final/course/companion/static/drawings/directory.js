@@ -342,7 +342,8 @@ function Segment({ file, row, state, view, mark, say }) {
     };
     if (isDiamond(record)) {
       const look = lookOf(file, isUnsynced, "committed");
-      const y = height + 3; // This is below the labels of the entries.
+      const followsEntry = records.some(other => isEntry(other.text) && other.index === index);
+      const y = followsEntry ? height + 2 : height / 2; // Keep clear of the entry's label.
       return html`<${Diamond} x=${x + width + 2} y=${y} look=${look} ...${shared} />`;
     }
 

@@ -399,7 +399,7 @@ function Record({ record, isChosen, isMarked, state, view, onPress }) {
       transform="translate(${x} ${view.recordY(record)})"
       class=${classes(!holdsEntries(record) && text !== "state" && "framing")}
       data-record=${at}
-      ...${pressable(text, onPress)}
+      ...${pressable(name, onPress)}
     >
       ${isMarked && html`<rect class="marked" ...${halo} ...${thing("halo " + at)} />`}
       <${Tile}
