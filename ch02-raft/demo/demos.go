@@ -22,7 +22,10 @@ var All = []play.Demo{
 	}),
 	playScript("replication", "2.2", lang.Text{EN: "when an entry is committed", ZH: "條目何時算是已提交"}),
 	playScript("figure8", "2.2", lang.Text{EN: "why a majority is not always enough", ZH: "為什麼多數派有時還不夠"}),
-	playScript("forget", "2.2", lang.Text{EN: "a disk that forgets loses a committed write", ZH: "節點失憶，已提交的寫入也會遺失"}),
+	playScript("forget", "2.2", lang.Text{
+		EN: "a disk that forgets loses a committed write",
+		ZH: "節點失憶，已提交的寫入也會遺失",
+	}),
 	playScript("partition", "2.3", lang.Text{EN: "two leaders, and only one commits", ZH: "兩個Leader，只有一個能提交"}),
 	playScript("minority", "2.3", lang.Text{EN: "what nodes without a majority can still do", ZH: "湊不出多數派的節點還能做什麼"}),
 	playScript("snapshot", "2.4", lang.Text{
