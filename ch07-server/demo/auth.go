@@ -26,23 +26,24 @@ var (
 	}
 )
 
-// permissions runs the "auth" demo, which shows how permissions are checked when an entry is applied.
-func permissions(story lang.Story, m machine) error {
-	header := func(user string) *pb.RequestHeader {
-		return &pb.RequestHeader{Username: user, AuthRevision: m.Accounts().Revision()}
-	}
-	mayWrite := &pb.AuthRoleGrantPermissionRequest{
+// These requests let the role "writer" write the key a, and give that role to the user app.
+var (
+	mayWrite = &pb.AuthRoleGrantPermissionRequest{
 		Name: "writer",
 		Perm: &authpb.Permission{PermType: authpb.Permission_WRITE, Key: []byte("a")},
 	}
-	writer := &pb.AuthUserGrantRoleRequest{User: "app", Role: "writer"}
+	appIsWriter = &pb.AuthUserGrantRoleRequest{User: "app", Role: "writer"}
+)
+
+// permissions runs the "auth" demo, which shows how permissions are checked when an entry is applied.
+func permissions(story lang.Story, m machine) error {
 	for _, r := range []*pb.InternalRaftRequest{
 		{AuthUserAdd: &pb.AuthUserAddRequest{Name: "root", Password: "r"}},
 		{AuthUserAdd: &pb.AuthUserAddRequest{Name: "app", Password: "a"}},
 		{AuthUserGrantRole: &pb.AuthUserGrantRoleRequest{User: "root", Role: "root"}},
 		{AuthRoleAdd: &pb.AuthRoleAddRequest{Name: "writer"}},
 		{AuthRoleGrantPermission: mayWrite},
-		{AuthUserGrantRole: writer},
+		{AuthUserGrantRole: appIsWriter},
 		{AuthEnable: &pb.AuthEnableRequest{}},
 	} {
 		play.Must(m.commit(r.MarshalVTStrict).Err)
@@ -50,7 +51,7 @@ func permissions(story lang.Story, m machine) error {
 
 	m.film = authFilm(story, m)
 	put := &pb.InternalRaftRequest{
-		Header: header("app"),
+		Header: m.header("app"),
 		Put:    &pb.PutRequest{Key: []byte("a"), Value: []byte("secret")},
 	}
 	tellPut := func() { m.tell(story, fmt.Sprintf("app, auth revision %d: put a", put.Header.AuthRevision), put) }
@@ -58,41 +59,20 @@ func permissions(story lang.Story, m machine) error {
 	story.Title(revoking)
 	tellPut()
 	m.tell(story, "root: revoke the role of app", &pb.InternalRaftRequest{
-		Header: header("root"), AuthUserRevokeRole: &pb.AuthUserRevokeRoleRequest{Name: "app", Role: "writer"},
+		Header: m.header("root"), AuthUserRevokeRole: &pb.AuthUserRevokeRoleRequest{Name: "app", Role: "writer"},
 	})
 	tellPut()
 
 	story.Title(peeking)
-	regrant := &pb.InternalRaftRequest{Header: header("root"), AuthUserGrantRole: writer}
-	play.Must(m.commit(regrant.MarshalVTStrict).Err)
-	m.film.notes["header"] = regrant.Header
-	m.film.next("OK")
-
-	who := &auth.Info{Username: "app", Revision: m.Accounts().Revision()}
-	peek := &pb.PutRequest{Key: []byte("a"), PrevKv: true}
-	err := apply.Permitted(m.Accounts(), m.Lessor(), who, &pb.InternalRaftRequest{Put: peek})
-	story.Show("put a, prev_kv: %s", outcome(err))
-
-	txn := txnOf(peek)
-	txn.Header = header("app")
-	m.film.notes = facts{"header": txn.Header, "lacks": "READ a"}
-	if err := apply.Permitted(m.Accounts(), m.Lessor(), who, txn); err != nil {
-		story.Show("txn: put a, prev_kv: %s", err)
-		m.film.next(outcome(err))
-	} else {
-		resp := m.commit(txn.MarshalVTStrict).Resp.(*pb.TxnResponse)
-		previous := resp.Responses[0].GetResponsePut().GetPrevKv().GetValue()
-		story.Show("txn: put a, prev_kv: OK, the value was %q", previous)
-		m.film.next("OK, prev_kv=" + string(previous))
-	}
+	peekAtValue(story, m)
 
 	story.Title(replaying)
-	entry := &pb.InternalRaftRequest{Header: header("root"), AuthRoleGrantPermission: mayWrite}
+	entry := &pb.InternalRaftRequest{Header: m.header("root"), AuthRoleGrantPermission: mayWrite}
 	index := m.Applied().Index + 1
 
 	// Simulate the crash by doing only the auth store's part of the entry.
 	play.Must(m.Accounts().RoleGrantPermission(auth.At{Index: index}, mayWrite))
-	put.Header = header("app") // the auth revision that the other members have after this entry
+	put.Header = m.header("app") // the auth revision that the other members have after this entry
 	story.Show("crash in entry %d: consistent index=%d  auth revision=%d",
 		index, m.Backend().ConsistentIndex(), m.Accounts().Revision())
 	m.film.notes["index"] = index
@@ -103,4 +83,36 @@ func permissions(story lang.Story, m machine) error {
 	m.film.next("")
 	tellPut()
 	return nil
+}
+
+// peekAtValue gives app its role back. Then app, which may only write the key a, tries to read it by
+// asking for the previous value, first in a plain put and then in a transaction.
+func peekAtValue(story lang.Story, m machine) {
+	regrant := &pb.InternalRaftRequest{Header: m.header("root"), AuthUserGrantRole: appIsWriter}
+	play.Must(m.commit(regrant.MarshalVTStrict).Err)
+	m.film.notes["header"] = regrant.Header
+	m.film.next("OK")
+
+	who := &auth.Info{Username: "app", Revision: m.Accounts().Revision()}
+	peek := &pb.PutRequest{Key: []byte("a"), PrevKv: true}
+	err := apply.Permitted(m.Accounts(), m.Lessor(), who, &pb.InternalRaftRequest{Put: peek})
+	story.Show("put a, prev_kv: %s", outcome(err))
+
+	txn := txnOf(peek)
+	txn.Header = m.header("app")
+	m.film.notes = facts{"header": txn.Header, "lacks": "READ a"}
+	if err := apply.Permitted(m.Accounts(), m.Lessor(), who, txn); err != nil {
+		story.Show("txn: put a, prev_kv: %s", err)
+		m.film.next(outcome(err))
+	} else {
+		resp := m.commit(txn.MarshalVTStrict).Resp.(*pb.TxnResponse)
+		previous := resp.Responses[0].GetResponsePut().GetPrevKv().GetValue()
+		story.Show("txn: put a, prev_kv: OK, the value was %q", previous)
+		m.film.next("OK, prev_kv=" + string(previous))
+	}
+}
+
+// header returns the header of a request that the user proposes at the current auth revision.
+func (m machine) header(user string) *pb.RequestHeader {
+	return &pb.RequestHeader{Username: user, AuthRevision: m.Accounts().Revision()}
 }
