@@ -16,6 +16,8 @@ import (
 var All = []play.Demo{
 	{Name: "ready", Section: "7.1", Play: withMember(ready),
 		About: lang.Text{EN: "a single member says OK only after the sync", ZH: "單一成員在落盤之後才回覆OK"}},
+	{Name: "waits", Section: "7.1", Play: withGroup(3, waits), Virtual: true,
+		About: lang.Text{EN: "what puts and reads wait for", ZH: "put和讀請求在等什麼"}},
 	{Name: "slowdisk", Section: "7.1", Play: withGroup(3, slowDisk),
 		About: lang.Text{EN: "what a slow disk does to etcd", ZH: "磁碟慢對etcd有什麼影響"}},
 	{Name: "members", Section: "7.2", Play: withMember(members),
@@ -42,10 +44,8 @@ var All = []play.Demo{
 		About: lang.Text{EN: "entries that need a permission", ZH: "需要權限的條目"}},
 	{Name: "full", Section: "7.5", Play: withMember(full),
 		About: lang.Text{EN: "what happens when the database is full", ZH: "把資料庫寫滿，看看會怎樣"}},
-	traceOf("put"),
-	traceOf("get"),
-	traceOf("watch"),
-	traceOf("lease"),
+	{Name: "trace-put", Section: "7.1", Play: withMember(tracePut),
+		About: lang.Text{EN: "each step of one put request", ZH: "一個put請求經過的每一步"}},
 }
 
 // withDir wraps a demo function so that it receives an empty temporary directory, which is removed

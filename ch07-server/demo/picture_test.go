@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -26,7 +28,7 @@ func lastFrame(t *testing.T, play func(lang.Story) error, state any) string {
 // chart, must agree with the text on the number of hops, the revision and the position in the source code.
 func TestTheWaterfallHasThePrintedHops(t *testing.T) {
 	var w trail.Waterfall
-	printed := lastFrame(t, traceOf("put").Play, &w)
+	printed := lastFrame(t, withMember(tracePut), &w)
 	var rows []string
 	for _, h := range w.Hops {
 		rows = append(rows, h.Row)
@@ -59,6 +61,23 @@ func TestTheFramesHaveThePrintedEntries(t *testing.T) {
 		require.NoError(t, json.Unmarshal(frames[i].State, &state))
 		require.Equal(t, line[1:], []string{state.Index.String(), state.Revision.String(), state.Result})
 	}
+}
+
+// The lesson relies on these times: the syncs of a put overlap, the reads that arrive during a round share the
+// next one, and so a late read sees the put that came before it.
+func TestWhatRequestsWaitFor(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var state struct{ IsStale bool }
+		printed := lastFrame(t, withGroup(3, waits), &state)
+		time.Sleep(time.Minute) // let the connections close
+
+		require.Contains(t, printed, "put k one   0 to  10 ms  OK", "overlapping syncs")
+		for _, read := range []string{"A      0 to  60", "B     15 to 120", "C     30 to 120", "D     45 to 120"} {
+			require.Contains(t, printed, "read "+read+" ms  one")
+		}
+		require.Contains(t, printed, "read B     45 to 120 ms  two")
+		require.False(t, state.IsStale)
+	})
 }
 
 // No frame in these recorded demos may contradict its caption, because they were recorded without planted bugs

@@ -4,7 +4,7 @@
 // an entry has been applied. That wait is drawn as a gate, which opens when the cursor arrives.
 //
 // A lesson highlights parts of the drawing by naming them in a mark: "v3" (the key's value),
-// "ready", "waits" or "result". It can hide the first read ("instant-read").
+// "ready", "waits" or "result".
 
 import { html } from "../vendor/preact-htm.js";
 import { Arrow, hue } from "../draw.js";
@@ -23,10 +23,7 @@ export function Reads(props) {
     `}
     ${state.entries.map(entry => html`<${Entry} ...${{ entry, state, view }} />`)}
     ${view.values.map(value => html`<${Value} ...${{ value, state, view }} />`)}
-    ${view.reads.map(
-      (read, row) =>
-        html`<g class=${!row && "instant-read"}><${Read} ...${{ read, row, state, view }} /></g>`,
-    )}
+    ${view.reads.map((read, row) => html`<${Read} ...${{ read, row, state, view }} />`)}
     <${Cursor} ...${{ state, view }} />
   `;
 }

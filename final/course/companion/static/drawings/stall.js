@@ -2,7 +2,7 @@
 // upper rows show the leader's disk, apply loop and Raft loop. Below them is a follower's election
 // timer, which rises until a heartbeat from the leader resets it.
 //
-// A lesson can highlight the loop that "waits" and the "timer". It can hide the "logged" warning.
+// A lesson can highlight the loop that "waits" and the "timer".
 
 import { html } from "../vendor/preact-htm.js";
 import { Cross, Part, range } from "../draw.js";
@@ -157,5 +157,5 @@ function Warning({ text, view }) {
     from: [{ x: view.tickX(view.end), y: view.waitY }],
     turn: turns.effect,
   });
-  return html`<${Box} ...${box} look="value logged" motion=${motion} />`;
+  return html`<${Box} ...${box} motion=${motion} />`;
 }
