@@ -12,6 +12,7 @@ var All = []play.Demo{
 	{Name: "v2", Section: "1.2", About: aboutV2, Play: compareV2WithV3},
 	{Name: "doctor", Section: "1.3.1", About: aboutDoctor, Tool: doctorTool},
 	{Name: "layers", Section: "1.3.2", About: aboutLayers, Play: layers},
+	{Name: "undelete", About: aboutUndelete, Play: undelete},
 }
 
 // must and check are shorthands for play.Must and play.Check, which abort a demo that cannot

@@ -19,8 +19,8 @@ var (
 		ZH: "1. 先做一份備份。之後又有三個put，watcher都看到了：",
 	}
 	restoring = lang.Text{
-		EN: "2. The backup is restored with the old flags. The watcher resumes, and k is put four times:",
-		ZH: "2. 用原來的參數從備份還原。watcher接著監聽，k又寫入四次：",
+		EN: "2. The backup is restored with the old flags. The watcher resumes, and four more puts follow:",
+		ZH: "2. 用原來的參數從備份還原。watcher接著監聽，之後又有四個put：",
 	}
 	bumping = lang.Text{
 		EN: "3. The same with a new cluster token and --bump-revision 1000 --mark-compacted:",
@@ -39,7 +39,7 @@ func restore(story lang.Story, m *member) error {
 
 	story.Title(backingUp)
 	play.Must(m.start())
-	m.putAll("k", "a", "b")
+	m.putAll("tea", "76", "78")
 	tell("backup")
 	saved := m.KV().Rev()
 	m.stop()
@@ -47,7 +47,7 @@ func restore(story lang.Story, m *member) error {
 	play.Must(err)
 
 	play.Must(m.start())
-	m.putAll("k", "c", "d", "e")
+	m.putAll("tea", "80", "82", "84")
 	tell("later")
 	next := m.KV().Rev() + 1
 
@@ -56,9 +56,9 @@ func restore(story lang.Story, m *member) error {
 		tell("restored")
 		stream := m.NewWatchStream()
 		defer stream.Close()
-		_, err := stream.Watch(interval.Point([]byte("k")), mvcc.WatchOptions{StartRev: next})
+		_, err := stream.Watch(interval.Point([]byte("tea")), mvcc.WatchOptions{StartRev: next})
 		play.Must(err)
-		m.putAll("k", "w", "x", "y", "z")
+		m.putAll("tea", "85", "86", "87", "88")
 		<-stream.Chan()
 		response := stream.Take()[0]
 

@@ -4,7 +4,7 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// restoreFilm shows the history of the key k in the original cluster and in each restored one.
+// restoreFilm shows the history of the price of tea in the original cluster and in each restored one.
 func restoreFilm(story lang.Story, m *member) *film {
 	f := newFilm(story, "restore", restoreWords, restoreCaptions)
 	f.observe = func() facts {
@@ -20,8 +20,8 @@ func restoreFilm(story lang.Story, m *member) *film {
 
 var restoreWords = map[string]lang.Text{
 	"hint": {
-		EN: "Each bead is a revision of the key k, and shows its value.",
-		ZH: "每個圓點是鍵k的一個revision，上面寫著它的值。",
+		EN: "Each bead is a revision of the key tea, and shows its value, which is a price.",
+		ZH: "每個圓點是鍵tea的一個revision，上面寫著它的值，也就是茶葉的價格。",
 	},
 	"original": {EN: "Original cluster", ZH: "原來的叢集"},
 	"restored": {EN: "Restored", ZH: "還原後"},

@@ -87,6 +87,7 @@ func playLock(c *cluster) {
 	}
 	c.expect("A: put if IsOwner", write("A", a), "false")
 	c.expect("B: put if IsOwner", write("B", b), "true")
+	drawFileServer(c.Story, a.FencingToken(), b.FencingToken())
 
 	c.Title(expiredTitle)
 	play.Get(client.Revoke(c.ctx, sessionC.Lease()))

@@ -15,6 +15,8 @@ import (
 var (
 	theCluster = lane("etcd")
 	theSTM     = lane("STM")
+
+	theFileServer = sequence.Party{Name: lang.Text{EN: "File server", ZH: "檔案伺服器"}}
 )
 
 func contender(name string) sequence.Party {
@@ -119,6 +121,33 @@ func (l *contenders) wrote(name string, token int64, succeeded bool) {
 	l.Draw("write "+name, c, sentence.With(name, token))
 }
 
+// drawFileServer shows what the tokens of A and B achieve outside etcd, at a server that refuses any
+// token below the highest that it has seen.
+func drawFileServer(story lang.Story, tokenA, tokenB int64) {
+	var highest int64
+	rows := func() []sequence.Row {
+		return []sequence.Row{{Name: highestToken, Boxes: []sequence.Box{{Text: fmt.Sprint(highest)}}}}
+	}
+	d := sequence.New(story, lockHint, rows, contender("A"), theFileServer, contender("B"))
+
+	send := func(frame, name, request string, token int64) {
+		ask := fmt.Sprintf("%s: %s, token\u00a0%d", name, request, token)
+		c := sequence.Call{From: contender(name), To: theFileServer, Ask: ask, Reply: "OK"}
+		sentence := acceptsToken
+		if token < highest {
+			c.Reply, sentence = refusedReply, refusesToken
+		}
+		if token > highest {
+			highest = token
+			d.Thick = append(d.Thick, c.From)
+		}
+		d.Draw(frame, c, sentence.With(token))
+	}
+	send("file write", "A", "write", tokenA)
+	send("file read", "B", "read", tokenB)
+	send("file late", "A", "write", tokenA)
+}
+
 // drawUnfenced adds an epilogue that appears only in the diagram. Session A, which still believes that it
 // holds the lock, writes without its fencing token and overwrites the real owner's data.
 func (l *contenders) drawUnfenced(owner *concurrency.Mutex) {
@@ -156,6 +185,10 @@ var (
 	ownsWithoutKey = lang.Text{EN: "Lock succeeds for %s, which has no key in the queue.", ZH: "%s在佇列裡沒有鍵，Lock卻成功了。"}
 	hasTwoOwners   = lang.Text{EN: "D finds the queue empty. C and D both have the lock.", ZH: "D看到佇列是空的，C和D都得到了鎖。"}
 	overwrites     = lang.Text{EN: "Without the token, nothing stops A from overwriting the owner's data.", ZH: "不帶token，就沒有什麼擋得住A：它覆寫了持有者的資料。"}
+
+	highestToken = lang.Text{EN: "Top token", ZH: "最大token"}
+	acceptsToken = lang.Text{EN: "The file server accepts token %d, and remembers it.", ZH: "檔案伺服器接受了token %d，並把它記下。"}
+	refusesToken = lang.Text{EN: "The file server has seen a higher token than %d.", ZH: "檔案伺服器已經見過比%d更大的token。"}
 
 	conflictReply = lang.Text{EN: "refused; %s", ZH: "被拒絕 %s"}
 	remembersRead = lang.Text{EN: "The STM reads v, and remembers its mod_revision.", ZH: "STM讀取v，並記下它的mod_revision。"}

@@ -309,7 +309,7 @@ func TestReadingMovesPictureAndCode(t *testing.T) {
 // the code, that part must be highlighted.
 func TestEveryCueHasItsPicture(t *testing.T) {
 	// These marks select a view of the picture, and highlight nothing in it.
-	plainViews := []string{"single", "pair", "order", "disagree", "shared"}
+	plainViews := []string{"single", "pair", "order", "shared"}
 
 	b := newTab(t, pages)
 	b.resize(1280, 720)

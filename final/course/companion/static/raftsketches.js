@@ -1,53 +1,40 @@
 // This module draws sketches: panels that illustrate something that is not simulated, namely
-// machines without Raft, another cluster, or Multi-Paxos. Each is labeled as a sketch, to tell it
-// apart from the run, which is the real simulation of Raft.
+// machines without Raft, an incident, another cluster, or Multi-Paxos. Each is labeled as a sketch,
+// to tell it apart from the run, which is the real simulation of Raft.
 //
 // A cue is a sentence in a lesson that changes the picture when the reader scrolls to it. A cue
 // selects a sketch by name, and may mark a log entry. See the table "views" in raftstage.js.
 
 import { html } from "./vendor/preact-htm.js";
-import { Arrow, Cross, Disc, ascending, classes, range } from "./draw.js";
+import { Arrow, Cross, Disc, Tile, ascending, classes, point, range, vertical } from "./draw.js";
 import { Logs, entryName, layoutLogs } from "./logs.js";
 import { logsAt, majorityOf, nameOf } from "./raftrun.js";
 
 // ---------- Machines without Raft ----------
 
-// designs holds the sketches that the component Machines can draw. Most list the value of x on each
+// designs holds the sketches that the component Machines can draw. Each lists the value of x on each
 // machine, and the writes that each machine has received. If hasCut is set, the cable to the last
-// machine is cut. A design with "disks" shows etcd members instead. There, "disks" names the
-// caption below each member, and "down" lists the members that are down, counting from 0.
+// machine is cut.
 const designs = {
   single: { values: [0], writes: ["put x=0: OK"] },
   pair: { values: [0, 0], writes: ["put x=0: OK"] },
   split: { values: [1, 2], writes: ["put x=1: OK", "put x=2: OK"], hasCut: true },
   majority: { values: [1, 1, 0], writes: ["put x=1: OK", "", "put x=2: ✕"], hasCut: true },
   order: { values: [6, 5], writes: ["x=5 → x=6", "x=6 → x=5"] },
-  disk: { disks: ["hasData", "emptyDisk", "hasData"], down: [1] },
-  forgotten: { disks: ["hasOrder", "emptyDisk", "lacksOrder"], down: [0] },
-  survivor: { disks: ["emptyDisk", "emptyDisk", "hasData"], down: [0, 1] },
-  disagree: { disks: ["wrongPrice", "price", "price"] },
 };
 
 // Machines draws the design that the cue names, as a row of machines that are joined by cables.
 export function Machines({ name, width, height, say }) {
-  const { disks, values = disks, writes = [], down = [], hasCut } = designs[name];
+  const { values, writes, hasCut } = designs[name];
   const pitch = Math.min(280, width / values.length);
   const r = Math.min(44, pitch / 4);
   const left = (width - pitch * (values.length - 1)) / 2;
-  const top = Math.min(200, height * (disks ? 0.5 : 0.7));
+  const top = Math.min(200, height * 0.7);
   const arrow = [-r - 44, -r - 6].map(y => ({ x: 0, y }));
 
   const drawMachine = (value, i) => html`
     <g transform="translate(${left + i * pitch} ${top})">
-      <${Disc}
-        look=${down.includes(i) ? "down" : "follower t0"}
-        r=${r}
-        text=${disks ? `m${i + 1}` : `x=${value}`}
-        font="headline"
-        drop=${6}
-      />
-      ${down.includes(i) && html`<${Cross} x=${0.74 * r} y=${-0.74 * r} r=${8} />`}
-      ${disks && html`<text y=${r + 28} class="mid strong large">${say(value)}</text>`}
+      <${Disc} look="follower t0" r=${r} text="x=${value}" font="headline" drop=${6} />
       ${i > 0 && html`<path class="drawn" d="M${-r} 0H${r - pitch}" />`}
       ${hasCut && i === values.length - 1 && html`<${Cross} x=${-pitch / 2} y=${0} r=${10} />`}
       ${writes[i] &&
@@ -57,10 +44,168 @@ export function Machines({ name, width, height, say }) {
       `}
     </g>
   `;
-  const outerCable = `M${left} ${top - r}v-24h${2 * pitch}v24`;
   return html`
     <text y="17" class="soft sketch">${say("sketch")}</text>
-    ${disks && html`<path class="drawn" d=${outerCable} />`} ${values.map(drawMachine)}
+    ${values.map(drawMachine)}
+  `;
+}
+
+// ---------- Incidents ----------
+
+/**
+ * An Incident is the state of the members m1, m2 and m3, which are numbered from 0 here.
+ *
+ * @typedef {object} Incident
+ * @property {string[]} disks What each member stores, or "?" if nothing is known about the member.
+ * @property {number} [leader]
+ * @property {number[]} [down]
+ * @property {number[]} [marked] The members whose disks are highlighted.
+ * @property {number[]} [wrong] The members whose disks hold wrong data.
+ * @property {string[]} [callers] The label of the arrow that points to each member, if it has one.
+ * @property {number} [rejects] The member whose caller fails.
+ * @property {number[]} [copy] The member that sends its data, and the one that receives it.
+ * @property {boolean} [isForced] Whether m3 has made itself the leader of a cluster of its own. If
+ *   there is another leader, the cluster has split.
+ */
+
+/** @returns {Object<string, Incident>} */
+function incidents(say) {
+  const empty = say("emptyDisk");
+  const [older, newer] = [say("orders", 300), say("orders", 301)];
+  const [good, bad] = ["tea=98.00", "tea=18.00"];
+  const ok = say("accepted", 401);
+  const thrice = text => [text, text, text];
+
+  return {
+    healthy: { disks: thrice(older), leader: 0, marked: [0, 1, 2] },
+    disk: { disks: [older, empty, older], leader: 0, down: [1] },
+    promised: {
+      disks: [newer, newer, older],
+      leader: 0,
+      marked: [0, 1],
+      callers: [say("accepted", 301)],
+    },
+    forgotten: { disks: [newer, empty, older], leader: 2, down: [0], marked: [1, 2] },
+    learner: { disks: thrice(newer), leader: 0, marked: [1], copy: [0, 1] },
+    survivor: { disks: ["?", "?", say("orders", 400)], marked: [2] },
+    forced: { disks: ["?", "?", "401: rice"], marked: [2], isForced: true, callers: ["", "", ok] },
+    twins: {
+      disks: ["401: tea", "401: tea", "401: rice"],
+      leader: 0,
+      marked: [0, 1, 2],
+      isForced: true,
+      callers: [ok, "", ok],
+    },
+    alone: { disks: [empty, empty, say("orders", 400)], down: [0, 1], isForced: true },
+    suspects: { disks: thrice("tea=?"), leader: 0, marked: [0, 1, 2] },
+    alarm: { disks: thrice("tea=?"), leader: 0, marked: [1], callers: ["", say("blamed")] },
+    disagree: { disks: [bad, good, good], leader: 0, wrong: [0] },
+    spread: { disks: [bad, bad, good], leader: 0, wrong: [0, 1], copy: [0, 1] },
+    cured: { disks: thrice(good), leader: 1, marked: [0], copy: [1, 0] },
+    certified: { disks: thrice("TLS"), leader: 0, marked: [0], callers: [say("connected")] },
+    expired: {
+      disks: thrice(say("outdated")),
+      leader: 0,
+      callers: [say("connected"), "", say("connects")],
+      rejects: 2,
+    },
+    kubeadm: {
+      disks: thrice("/var/lib/etcd"),
+      leader: 0,
+      marked: [0, 1, 2],
+      callers: thrice("API server"),
+    },
+  };
+}
+
+// Members draws the incident that the cue names. Each member is a circle above its disk, and a
+// frame surrounds the members that form one cluster.
+export function Members({ name, width, height, say }) {
+  const incident = incidents(say)[name];
+  const { disks, copy, leader, isForced } = incident;
+  const pitch = width / 3;
+  const unit = Math.min(height, 480) / 20;
+  const centerX = i => (i + 0.5) * pitch;
+  const isSplit = isForced && leader !== undefined;
+
+  function drawCluster(first, count) {
+    const box = { x: first * pitch + 6, y: 6 * unit, width: count * pitch - 12, height: 10 * unit };
+    return html`<rect class="behind" ...${box} rx="12" />`;
+  }
+
+  function drawCopy() {
+    const [from, to] = copy.map(centerX);
+    const [top, bottom] = [15 * unit + 3, 17.5 * unit];
+    const points = [...vertical(from, top, bottom), ...vertical(to, bottom, top)];
+    return html`
+      <${Arrow} points=${points} />
+      <text ...${point((from + to) / 2, bottom + 20)} class="mid strong">${say("database")}</text>
+    `;
+  }
+
+  const drawMember = (disk, i) => html`
+    <g transform="translate(${centerX(i)})">
+      <${Member} ...${{ incident, disk, i, pitch, unit }} />
+    </g>
+  `;
+
+  return html`
+    <text y="17" class="soft sketch">${say("sketch")}</text>
+    ${isForced ? drawCluster(2, 1) : drawCluster(0, 3)} ${isSplit && drawCluster(0, 2)}
+    ${isSplit &&
+    html`
+      <path class="broken" d="M${2 * pitch} ${4 * unit}V${18 * unit}" />
+      <${Cross} x=${2 * pitch} y=${9 * unit} r=${9} />
+    `}
+    ${disks.map(drawMember)} ${copy && drawCopy()}
+  `;
+}
+
+// Member draws member i of an incident, with its caller above it and its disk below it.
+function Member({ incident, disk, i, pitch, unit }) {
+  const leads = i === incident.leader || (i === 2 && incident.isForced);
+  const isDown = incident.down?.includes(i);
+  const isWrong = incident.wrong?.includes(i);
+  const caller = incident.callers?.[i];
+  const r = 2 * unit;
+  const y = 9 * unit;
+  const width = Math.min(170, pitch - 20);
+  const font = classes("strong", pitch > 200 && "large");
+
+  let role = "follower";
+  if (disk === "?") role = "seat";
+  if (leads) role = "leader";
+  if (isDown) role = "down";
+
+  let outline = "thing";
+  if (incident.marked?.includes(i)) outline = "marked";
+  if (isWrong) outline = "harmed";
+
+  return html`
+    <${Disc}
+      look="${role} t0"
+      halo=${leads && 4}
+      text="m${i + 1}"
+      font="headline"
+      drop=${6}
+      ...${{ y, r }}
+    />
+    <${Tile}
+      x=${-width / 2}
+      y=${12.4 * unit}
+      height=${2.6 * unit}
+      rx="6"
+      text=${disk}
+      ...${{ width, outline, font }}
+    />
+    ${isDown && html`<${Cross} x=${0.74 * r} y=${y - 0.74 * r} r=${8} />`}
+    ${isWrong && html`<${Cross} x=${width / 2 - 2} y=${12.4 * unit} r=${6} />`}
+    ${caller &&
+    html`
+      <text y=${3.6 * unit} class="mid ${font}">${caller}</text>
+      <${Arrow} points=${vertical(0, 4.1 * unit, y - r - 6)} />
+    `}
+    ${i === incident.rejects && html`<${Cross} x=${0} y=${5 * unit} r=${8} />`}
   `;
 }
 

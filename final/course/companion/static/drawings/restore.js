@@ -36,11 +36,7 @@ export function Drawing(props) {
     const from = source && [{ x: place.x, y: view.rows[source] }];
     const turn = row === "watcher" ? turns.response : turns.effect;
     const motion = thing(`${row} ${put.revision}`, { from, grows: "right", turn });
-    return html`<${Bead}
-      text=${view.wide ? `k=${put.value}` : put.value}
-      ...${place}
-      ...${{ look, glow, motion }}
-    />`;
+    return html`<${Bead} text=${put.value} ...${place} ...${{ look, glow, motion }} />`;
   }
 
   const seen = { row: "watcher", look: "disk t0 watcher-row" };
