@@ -58,6 +58,7 @@ That puts you in the drill's directory, where you have:
   backups/                     last night's backup
   etcdctl --endpoints $ALL     without that flag, it asks m1
   etcdutl                      inspects and restores backups
+  curl -s $M1/metrics          the metrics of m1
   systemctl restart m1         imitates systemd; also start, stop, status
   $M1  $ALL  $PEER1  $CLUSTER  the members' URLs; see the file env
 
@@ -76,6 +77,7 @@ so adapt its commands. Follow the drill in a browser:
   backups/                     昨晚的備份
   etcdctl --endpoints $ALL     不加這個參數時，只連m1
   etcdutl                      查看和恢復備份
+  curl -s $M1/metrics          m1的監控指標
   systemctl restart m1         模擬的systemctl，也支援start、stop、status
   $M1  $ALL  $PEER1  $CLUSTER  各成員的URL，詳見env檔案
 

@@ -117,7 +117,7 @@ var symptoms = []struct {
 	},
 	{
 		func(m, _ memberView) bool { return m.size != 3 },
-		lang.Text{EN: "The member list on %s does not have three members.", ZH: "%s的成員名單不是三個成員。"},
+		lang.Text{EN: "A list of exactly three members could not be read from %s.", ZH: "沒能從%s讀到恰好三個成員的名單。"},
 	},
 	{
 		func(m, first memberView) bool {
