@@ -45,7 +45,7 @@ func TestEveryProblemOfAMemberKeepsTheIncidentOpen(t *testing.T) {
 		"The health check fails for m3.":      func(m3 *memberView) { m3.status = nil },
 		"There is no leader for m3.":          func(m3 *memberView) { m3.status.Leader = 0 },
 		"m3 is still a learner":               func(m3 *memberView) { m3.status.IsLearner = true },
-		"does not have three members":         func(m3 *memberView) { m3.size = 4 },
+		"exactly three members":               func(m3 *memberView) { m3.size = 4 },
 		"does not have the same leader as m3": func(m3 *memberView) { m3.status.Header.ClusterId = 8 },
 		"There is an alarm":                   func(m3 *memberView) { m3.status.Errors = []string{"alarm:CORRUPT"} },
 		"Reads fail on m3.":                   func(m3 *memberView) { m3.data = nil },
