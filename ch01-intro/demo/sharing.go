@@ -43,6 +43,7 @@ func sharing(story lang.Story) error {
 	do(store, put(banned, "Ed"))
 
 	loseUpdate(story, plain)
+	drawVersions(story)
 	retryUpdate(story, store)
 	missChanges(story, plain)
 	resumeWatch(story, store)
@@ -73,6 +74,15 @@ func loseUpdate(story lang.Story, plain *plainStore) {
 			call{Client: i, Request: "put banned " + longer, Response: "OK", Note: believesBan.With(ban.user)})
 	}
 	story.Show("the store has %s", plain.data[banned])
+}
+
+// drawVersions draws how a counter reveals that A has written the list since B read it.
+func drawVersions(story lang.Story) {
+	store := model.New()
+	do(store, put(banned, "Ed"), put(banned, "Ed,Jo"))
+	picture := board.New(story, "count", servers, historyOf("etcd", store))
+	picture.PointOut(banned, "version")
+	picture.Draw(writesList.With("A", "Ed,Jo"), call{Request: "put banned Ed,Jo"}, call{Client: 1, Note: readVersion})
 }
 
 // retryUpdate repeats the race with transactions. A server whose compare fails reads the list again
@@ -206,6 +216,7 @@ var (
 	believesBan = lang.Text{EN: "thinks %s is banned", ZH: "以為%s已被封禁"}
 	bothRead    = lang.Text{EN: "Both servers read the list Ed.", ZH: "兩台伺服器讀到的名單都是Ed。"}
 	writesList  = lang.Text{EN: "Server %s writes the list %s.", ZH: "伺服器%s把名單改成%s。"}
+	readVersion = lang.Text{EN: "has read version 1", ZH: "讀到的是version 1"}
 	retryTitle  = lang.Text{
 		EN: "2. The same with etcd. Both servers have read the list Ed at mod_revision 2:",
 		ZH: "2. 換成etcd。兩台伺服器讀到的名單都是Ed，mod_revision都是2：",

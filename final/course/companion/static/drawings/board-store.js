@@ -9,6 +9,8 @@ import { html } from "../vendor/preact-htm.js";
 import { Arrow, Tile, around, clamp, classes, unique, widthOf } from "../draw.js";
 import { Bead, Tag, tagSize } from "./board-parts.js";
 
+const labelPitch = 18; // The distance between two labels that are stacked above a key.
+
 export const idOf = change => `${change.key} ${change.revision}`;
 
 // survey returns the changes, keys and revisions that occur in any of the given states of a store.
@@ -51,13 +53,11 @@ export function Store({ state, i, view }) {
 }
 
 // layout gives a row to each key that has appeared so far, and a column to each revision that the
-// store will show. One key, named by state.key, gets extra room for labels such as mod_revision. If
-// those labels include the version, a narrow screen shows only that key.
-function layout(state, keysSoFar, i, { wide, stores, surveys }) {
+// store will show. One key, named by state.key, gets extra room for labels such as mod_revision.
+function layout(state, keys, i, { wide, stores, surveys }) {
   const box = stores[i];
   const { changes, keys: allKeys, revisions, maxTTL } = surveys[i];
-  const fields = keysSoFar.includes(state.key) ? state.fields : [];
-  const keys = !wide && fields.includes("version") ? [state.key] : keysSoFar;
+  const fields = keys.includes(state.key) ? state.fields : [];
 
   const padding = wide ? 16 : 5;
   const nameWidth = Math.max(0, ...allKeys.map(key => widthOf(key, 8.4)));
@@ -69,7 +69,7 @@ function layout(state, keysSoFar, i, { wide, stores, surveys }) {
   const header = wide ? 36 : 24;
   const footer = wide ? 24 : 18;
   const rowsHeight = box.height - header - footer;
-  const above = fields.some(field => field !== "version") ? 20 : 0;
+  const above = labelPitch * fields.filter(field => field !== "version").length;
   const below = fields.includes("version") ? 20 : 0;
   const rowHeight =
     (rowsHeight + (fields.length > 0 ? footer - 8 : 0) - above - below) / keys.length;
@@ -93,6 +93,7 @@ function layout(state, keysSoFar, i, { wide, stores, surveys }) {
 
   return {
     ...{ box, keys, revisions, maxTTL, rowHeight, pitch, r, left, right, valuesFit, edge, y },
+    hasValueRoom: valuesFit || rowHeight + below >= 38,
     keyX: box.x + padding,
     titleY: box.y + header / 2 + 1,
     footerY: box.y + box.height - footer / 2 - 2,
@@ -283,9 +284,14 @@ function Change(props) {
   const value = change.deleted && grid.pitch > 3 * r + 52 ? view.say("deleted") : labelOf(change);
   const text = next > change.revision + 1 ? `${value} …` : value;
   const place = grid.valuesFit ? { x: x + 1.4 * r + 4, y: y + 5 } : { x, y: y + 1.4 * r + 12 };
-  const hasRoom = change.ttl ? view.wide : grid.valuesFit || grid.rowHeight >= 38;
+  const isLeased = change.ttl || (grid.maxTTL > 0 && props.row.at(-1).deleted);
+  const hasRoom = isLeased ? view.wide : grid.hasValueRoom;
   const look = classes(!grid.valuesFit && "mid", (change.gone || change.deleted) && "soft");
   const motion = view.moving(`${i} ${idOf(change)}`, arrival);
+
+  // On a phone, a list of three names is wider than its column, so it takes two lines.
+  const lines = view.wide || grid.valuesFit ? [text] : text.replace(/,\w+,/, "$&\n").split("\n");
+  const drawLine = (line, n) => html`<text ...${place} dy=${14 * n} class=${look}>${line}</text>`;
 
   return html`
     <${Bead}
@@ -294,7 +300,7 @@ function Change(props) {
       square=${store.kind === "v2"}
       ...${motion}
     >
-      ${hasRoom && html`<text ...${place} class=${look}>${text}</text>`}
+      ${hasRoom && lines.map(drawLine)}
     <//>
   `;
 }
@@ -308,7 +314,9 @@ function Fields({ row, birth, state, grid, view }) {
   const distance = 1.4 * grid.r + (view.wide ? 13 : 11);
 
   function drawVersion(change) {
-    if (change.deleted || (!view.wide && change !== latest)) return null;
+    // If the columns are narrow, only the two ends of the row have room for a label.
+    const isEnd = change === latest || (change === row[0] && row.length > 2);
+    if (change.deleted || (!view.wide && grid.pitch < 70 && !isEnd)) return null;
     const x = Math.min(grid.x(change.revision), grid.right - 34);
     const y = grid.y(key) + distance + (grid.valuesFit ? 0 : 15);
     const marked = change === latest && view.marks.includes(`${key} version`);
@@ -321,25 +329,19 @@ function Fields({ row, birth, state, grid, view }) {
     />`;
   }
 
-  // Each label is centered above its bead, unless two labels have to make room for each other.
+  // A single label is centered above its bead. Two labels are stacked, and each begins at its bead.
   const revisions = fields.filter(field => field !== "version");
-  function drawRevision(field) {
-    const isBirth = field === "create_revision";
-    const { revision } = isBirth ? birth : latest;
+  function drawRevision(field, n) {
+    const { revision } = field === "create_revision" ? birth : latest;
     const text = `${field} ${revision}`;
     const { width } = tagSize(text);
-    const room = tagSize("create_revision 0").width;
-    const middle = clamp(grid.x(birth.revision) + room / 2, grid.box.x + room, grid.right - room);
-
-    let x = clamp(grid.x(revision), grid.box.x + width / 2, grid.right - width / 2);
-    if (revisions.length > 1) {
-      x = isBirth ? Math.min(x, middle - width / 2) : Math.max(x, middle + width / 2);
-    }
+    const shift = revisions.length > 1 ? width / 2 - grid.r - 16 : 0;
+    const x = clamp(grid.x(revision) + shift, grid.box.x + width / 2, grid.right - width / 2);
 
     const marked = view.marks.includes(`${key} ${field}`);
     const motion = view.moving(text, { turn: 1 });
     return html`<${Tag}
-      y=${grid.y(key) - distance}
+      y=${grid.y(key) - distance - labelPitch * (revisions.length - 1 - n)}
       look="reach"
       ...${{ text, x, marked }}
       ...${motion}
@@ -367,9 +369,13 @@ function Lease({ change, grid, view }) {
   const x = grid.right - grid.r - Math.max(fullWidth, tagSize(text).width - 24) / 2;
   const marked = view.marks.includes(`${change.key} lease`);
 
+  // On a phone, the label would cover a bead, so it goes below the row if there is room.
+  let labelY = track.y - (view.wide ? 14 : 11);
+  if (!view.wide && grid.rowHeight >= 50) labelY = y + 1.4 * grid.r + 12;
+
   return html`
     <g class="countdown">
-      <${Tag} y=${track.y - (view.wide ? 14 : 11)} look="reach" ...${{ text, x, marked }} />
+      <${Tag} y=${labelY} look="reach" ...${{ text, x, marked }} />
       <rect class="member" ...${track} width=${fullWidth} />
       <rect ...${track} width=${width} ...${view.moving(`lease ${change.key}`, { turn: 1 })} />
     </g>
