@@ -105,6 +105,8 @@ func (c *cluster) runAt(id uint64, verb string, args scenario.Words) error {
 		return c.elect(m)
 	case "isolate":
 		m.isolated = true
+	case "kill":
+		m.dead = true
 	case "slow", "fast":
 		m.slow = verb == "slow"
 	case "transfer":
@@ -187,7 +189,10 @@ func (c *cluster) lose(msg pb.Message) {
 	fmt.Fprintln(c.out, lost, describe(msg))
 }
 
-func (c *cluster) connected(id uint64) bool { return c.members[id] != nil && !c.members[id].isolated }
+func (c *cluster) connected(id uint64) bool {
+	m := c.members[id]
+	return m != nil && !m.isolated && !m.dead
+}
 
 // take removes the messages that match the filter from the network, and returns them. An empty filter matches
 // every message.

@@ -43,7 +43,7 @@ type row struct {
 	Acked    []uint64 `json:"acked,omitempty"` // at a leader, the members that have acknowledged its whole log
 	Progress progress `json:"progress,omitzero"`
 	Reads    []string `json:"reads,omitempty"`  // the names of the unanswered reads
-	Cut      bool     `json:"cut,omitempty"`    // whether the member is isolated
+	Cut      bool     `json:"cut,omitempty"`    // whether the member is isolated or dead
 	Broken   bool     `json:"broken,omitempty"` // whether the member has violated a rule
 	Fault    string   `json:"fault,omitempty"`  // the overviewWords key of the violation, if it needs a label
 
@@ -96,13 +96,16 @@ func (p *painter) overviewOf(c *cluster) overview {
 			Snapshot: log.First - 1,
 			Log:      Boxes(entriesFrom(m.node, log.First)),
 			Commit:   s.Commit,
-			Cut:      m.isolated,
+			Cut:      !c.connected(id),
 			Vote:     s.Vote,
 			Lead:     s.Lead,
 			Voters:   s.Config.Voters.String(),
 		}
 		if slices.Contains(s.Config.ConfState().Learners, id) || leader.Progress[id].IsLearner {
 			r.Role = "learner"
+		}
+		if m.dead {
+			r.Role = "down"
 		}
 		if log.Unstable <= log.Last {
 			r.Unstable = log.Unstable
@@ -341,6 +344,7 @@ var (
 		"propose-conf": {EN: "S%s is asked to change the membership.", ZH: "S%s收到成員變更的提案。"},
 		"read":         {EN: "A read at S%s waits for its read index.", ZH: "S%s上的讀取在等待read index。"},
 		"isolate":      {EN: "S%s is cut off.", ZH: "S%s斷線了。"},
+		"kill":         {EN: "S%s is dead.", ZH: "S%s壞了。"},
 		"join":         {EN: "S%s starts with an empty log. It is not a member yet.", ZH: "S%s帶著空的日誌啟動，還不是成員。"},
 		"compact":      {EN: "S%s has taken a snapshot.", ZH: "S%s創建了快照。"},
 		"transfer":     {EN: "S%s is asked to transfer its leadership.", ZH: "S%s要交出Leader的位置。"},
@@ -411,7 +415,9 @@ var overviewWords = map[string]lang.Text{
 	"index":      {EN: "Index", ZH: "索引"},
 	"snapshot":   {EN: "snapshot", ZH: "快照"},
 	"inFlight":   {EN: "in flight", ZH: "在途"},
-	"paused":     {EN: "paused", ZH: "已暫停"},
+	"windowFull": {EN: "window full", ZH: "視窗已滿"},
+	"paused":     {EN: "{} waits", ZH: "{}等回覆"},
+	"down":       {EN: "down", ZH: "當機"},
 	"vote":       {EN: "vote", ZH: "選票"},
 	"no":         {EN: "no", ZH: "拒絕"},
 	"voted":      {EN: "voted S{}", ZH: "投給S{}"},

@@ -16,6 +16,7 @@ type member struct {
 	out            io.Writer
 	disk           *raft.MemoryStorage
 	isolated, slow bool
+	dead           bool
 	did            func(part string, rd raft.Ready) // called after each part of a Ready has been handled
 	process
 }

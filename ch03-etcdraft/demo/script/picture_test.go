@@ -93,3 +93,9 @@ func TestTheLogsMatchTheMembersCommand(t *testing.T) {
 		})
 	}
 }
+
+func TestAKilledMemberIsDrawnAsDown(t *testing.T) {
+	lastFrames(t, "dead_machine", "logs", func(o overview, _ string) {
+		require.Equal(t, "down", o.Rows[2].Role)
+	})
+}

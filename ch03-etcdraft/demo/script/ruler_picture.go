@@ -327,6 +327,8 @@ var RulerWords = map[string]lang.Text{
 	"now":       {EN: "Right away", ZH: "立刻"},
 	"save":      {EN: "Save", ZH: "保存"},
 	"after":     {EN: "After the save", ZH: "保存之後"},
+	"sendNow":   {EN: "Send right away", ZH: "立刻發送"},
+	"sendAfter": {EN: "Send after save", ZH: "保存之後發送"},
 	"send":      {EN: "Send", ZH: "送出"},
 	"apply":     {EN: "Apply", ZH: "套用"},
 	"inputs":    {EN: "proposals, messages, ticks", ZH: "提案、訊息、tick"},

@@ -41,6 +41,7 @@
 //	settle                    keep delivering messages until there are none
 //	isolate N                 drop all messages to and from N
 //	heal                      undo isolate
+//	kill N                    like isolate, but permanent, and N is drawn as down
 //	slow N                    handle N's Readies only on the commands ready and sync
 //	fast N                    undo slow
 //	transfer N TO             ask N to transfer leadership to TO

@@ -53,6 +53,7 @@ export const tickWidth = 12;
  * @param {string} [props.corner] The heading above the names.
  * @param {number} [props.narrowest] The minimum width of a column of boxes.
  * @param {number} [props.widest] The maximum width of such a column.
+ * @param {number} [props.tallest] The maximum height of a box.
  * @param {number} [props.ticksUpTo] The last index that is a tick even if there is room for a box.
  * @param {number} [props.atLeast] The minimum number of columns.
  * @param {{index: number, rows?: number[]}} [props.marked] The index to highlight, by default in
@@ -124,7 +125,7 @@ export function layoutLogs(props) {
     boxCenter: index => x(index) + boxWidth / 2,
     halfGap: index => (isTick(index) ? 2.5 : 5), // Half of the space between two entries.
     boxWidth,
-    boxHeight: clamp(rowHeight - 10, 15, 36),
+    boxHeight: clamp(rowHeight - 10, 15, props.tallest ?? 36),
     rowHeight,
     rowY: i => logsHeadingHeight + (i + 0.5) * rowHeight,
   };

@@ -72,6 +72,10 @@ const views = { reads: Timeline, leases: Timeline, inputs: Dispatch };
 const detailY = 37; // The distance from the middle of a log to the middle of the line below it.
 const minRowHeight = 68;
 
+// A phone uses tight rows if it could not otherwise show the voters of every node.
+const normalRows = { minRowHeight, detailY };
+const tightRows = { minRowHeight: 56, detailY: 29, boxHeight: 24 };
+
 const lastIndexOf = row => row.snapshot + row.log.length;
 
 /** @param {import("../pane.js").DrawingProps<Overview>} props */
@@ -120,8 +124,12 @@ function layout(state, states, marks, width, height) {
 
   // If the logs do not all fit, those of unmarked followers are the first to go.
   const logsHeight = height - 14;
-  const rowCount = Math.floor((logsHeight - logsHeadingHeight) / minRowHeight);
-  const importance = row => (marks.has(row.name) ? 1 : 0) + (row.role === "follower" ? 0 : 2);
+  const room = logsHeight - logsHeadingHeight;
+  const isTight = !wide && state.topic === "voters" && state.rows.length * minRowHeight > room;
+  const sizes = isTight ? tightRows : normalRows;
+  const rowCount = Math.floor(room / sizes.minRowHeight);
+  const importance = row =>
+    (marks.has(row.name) ? 1 : 0) + (["follower", "down"].includes(row.role) ? 0 : 2);
   const kept = state.rows.toSorted(descending(importance)).slice(0, rowCount);
 
   // Make room for the longest log of any frame, so that each index keeps its column.
@@ -132,12 +140,14 @@ function layout(state, states, marks, width, height) {
     ring: { width: ringWidth, height: ringHeight, small: width < 800 || state.rows.length > 3 },
     ringY: wide ? Math.max(0, (height - ringHeight) / 2 - 9) : 0,
     rows: state.rows.filter(row => kept.includes(row)),
+    detailY: sizes.detailY,
     logs: {
       width: width - ringWidth - 8,
       height: logsHeight,
       left: wide || state.topic === "votes" ? 96 : 78,
       narrowest: 20,
       widest: 140,
+      tallest: sizes.boxHeight,
       atLeast: indexCount,
     },
   };
@@ -215,7 +225,8 @@ function Network(props) {
   const { rows, topic } = state;
 
   const links = rows.flatMap((_, from) => range(0, rows.length).map(to => [from, to]));
-  const cuts = links.filter(([from, to]) => from !== to && (rows[from].cut || rows[to].cut));
+  const isWalledOff = i => rows[i].cut && rows[i].role !== "down";
+  const cuts = links.filter(([from, to]) => from !== to && (isWalledOff(from) || isWalledOff(to)));
   const nodes = rows.map(row => ({
     ...row,
     marked: marks.has(row.name) && !marks.isAboutLogs && !marks.isAboutMessages,
@@ -250,7 +261,8 @@ function NodeLogs({ state, view, marks, say }) {
 
   const logs = view.rows.map(row => ({
     ...row,
-    note: row.progress && row !== leader ? "" : roleNames[row.role],
+    down: row.role === "down",
+    note: row.progress && row !== leader ? "" : (roleNames[row.role] ?? say("down")),
     snapshotText: row.snapshot * columnWidth > 102 ? say("snapshot") : "",
     match: row.progress?.match,
     matchTerm: leader?.term,
@@ -264,7 +276,7 @@ function NodeLogs({ state, view, marks, say }) {
     const isMarked = detail => marks.has(detail) && marks.selects(row);
     const fault = row.fault && `${row.name} ${say(row.fault)}`;
     return html`
-      <g transform="translate(${grid.left} ${grid.rowY(i) + detailY})">
+      <g transform="translate(${grid.left} ${grid.rowY(i) + view.detailY})">
         <${topics[state.topic]} ...${{ row, state, grid, isMarked, say }} />
         ${fault && html`<text x=${grid.room} y="4.5" class="end strong bad">${fault}</text>`}
       </g>
@@ -309,6 +321,7 @@ function Progress({ row, state, grid, isMarked, say }) {
   const matchX = Math.min(matchEnd, nextX) - labelWidth(matchText);
   const pointer = `M${Math.min(grid.boxCenter(next), grid.room)} -19l5 8h-10z`;
   const stateText = row.progress.state.replace("State", "");
+  const pause = stateText === "Replicate" ? "windowFull" : "paused";
 
   return html`
     ${isFollower &&
@@ -317,7 +330,7 @@ function Progress({ row, state, grid, isMarked, say }) {
         <${Label} text=${stateText} outline=${isMarked("state") && "marked"} />
       </g>
     `}
-    ${paused && html`<${Caption} text=${say("paused")} />`}
+    ${paused && html`<${Caption} text=${say(pause, state.rows[state.leader].name)} />`}
     ${inflights && html`<${Inflights} marked=${isMarked("inflights")} ...${{ row, grid, say }} />`}
     <g class="internals">
       <${Label} x=${matchX} text=${matchText} outline=${isMarked("match") && "marked"} />
@@ -335,7 +348,11 @@ function Inflights({ row, grid, marked, say }) {
   const x = grid.x(match + 1) - 3;
   const y = -detailY - grid.boxHeight / 2 - 3;
   const box = { x, y, width: grid.x(inflights.at(-1) + 1) - 7 - x, height: grid.boxHeight + 6 };
+
+  // The label goes above the outline or, if the rows are too close together, after it.
   const hasRoomAbove = grid.rowHeight > minRowHeight + 20;
+  const label = hasRoomAbove ? { x, y: y - 6 } : { x: x + box.width + 6, y: 5 - detailY };
+  const fits = label.x + 50 < grid.room;
 
   function drawEntry(index) {
     if (index <= lastIndexOf(row)) return null;
@@ -349,7 +366,7 @@ function Inflights({ row, grid, marked, say }) {
   return html`
     <g ...${thing(`${row.name} Inflights`, { grows: "right" })}>
       <rect class="drawn" ...${box} rx="7" />
-      ${hasRoomAbove && html`<text x=${x} y=${y - 6} class="soft">${say("inFlight")}</text>`}
+      ${fits && html`<text ...${label} class="soft clear">${say("inFlight")}</text>`}
     </g>
     ${inflights.map(drawEntry)}
   `;

@@ -79,12 +79,12 @@ export function Drawing({ state, states, step, width, height, mark, say }) {
 
 function layout(state, states, width, height, isMarked) {
   const wide = width >= 600;
-  const left = wide ? 116 : 64;
+  const left = wide ? 116 : 76;
 
   // A phone has room for either the log or the HardStates.
   const showsLog = !state.votes && !state.loop && (wide || !isMarked("hardstate"));
   const showsHardStates = state.saved && (wide || !showsLog);
-  const hardStateWidth = showsLog || !wide ? 168 : 0.33 * width;
+  const hardStateWidth = showsLog || !wide ? 156 : 0.33 * width;
 
   // The ruler covers the indexes of all frames, so that each index keeps its column.
   const storedIndexes = states.flatMap(({ storage }) => storage.map(([index]) => index));
@@ -162,16 +162,17 @@ function Loop({ state, view, say }) {
 
 function RowNames({ node, view, say }) {
   const { wide, hasNode, showsLog } = view;
-  const offset = view.boxHeight / 2 + (wide ? -4 : 5);
+  const offset = view.boxHeight / 2 - 4;
+  const nodeY = view.axisY - (wide ? 30 : 10);
   let upperName = showsLog ? html`<tspan class="internals">unstable</tspan>` : "raft";
   if (!hasNode) upperName = say("snapshot");
   const lowerName = html`<tspan class="storage">Storage</tspan>`;
 
   return html`
     ${wide && showsLog && html`<${Part} y=${view.axisY - 10} name=${say("index")} />`}
-    ${wide && node && html`<text y=${view.axisY - 30} class="faint">${say("of", node)}</text>`}
-    <${Part} y=${view.upperY + offset} name=${upperName} note=${wide && hasNode && say("memory")} />
-    <${Part} y=${view.storageY + offset} name=${lowerName} note=${wide && say("saved")} />
+    ${node && html`<text y=${nodeY} class="faint">${say("of", node)}</text>`}
+    <${Part} y=${view.upperY + offset} name=${upperName} note=${hasNode && say("memory")} />
+    <${Part} y=${view.storageY + offset} name=${lowerName} note=${say("saved")} />
   `;
 }
 
@@ -208,7 +209,7 @@ function Label({ x, y, text, marked, alignEnd }) {
   const highlight = { x: left - 5, y: y - 15, width: width + 10, height: 21, rx: 5 };
   return html`
     ${marked && html`<rect class="marked" ...${highlight} />`}
-    <text x=${x} y=${y} class=${classes("strong", alignEnd && "end")}>${text}</text>
+    <text x=${x} y=${y} class=${classes("strong internals", alignEnd && "end")}>${text}</text>
   `;
 }
 
@@ -492,12 +493,16 @@ function Candidates({ state, view, say }) {
   });
 }
 
+// If there is nothing to apply, the parts before and after the save are named for sending.
+const sendingTitles = { now: "sendNow", after: "sendAfter" };
+
 // titleOf returns the title of part i of the Ready. The title starts with the part's number, or
 // with a check mark once the part is done.
 function titleOf(i, state, say) {
   const { name } = state.ready[i];
   const prefix = i < state.done ? "✓" : i + 1;
-  return `${prefix} ${name === "advance" ? "Advance" : say(name)}`;
+  const key = (state.applied === state.committed && sendingTitles[name]) || name;
+  return `${prefix} ${name === "advance" ? "Advance" : say(key)}`;
 }
 
 // Ready draws the parts of the Ready from left to right.
@@ -715,13 +720,13 @@ function PhoneReady({ state, view: { width }, isMarked, say }) {
       field === "stableTo" ? `${field} ${value}` : value,
     );
     // The entries to apply are mostly digits, which are narrower than fit assumes.
-    const room = width - (name === "apply" ? 88 : 110);
+    const room = width - (name === "apply" ? 96 : 118);
     return html`
       <g transform="translate(0 ${i * lineHeight})" data-part=${name}>
         ${look &&
         html`<rect class=${look} x="-4" width=${width + 8} height=${lineHeight} rx="5" />`}
         <text y="15" class="strong">${titleOf(i, state, say)}</text>
-        <text x="122" y="15" class=${fields[0]?.[0].toLowerCase()}
+        <text x="130" y="15" class=${fields[0]?.[0].toLowerCase()}
           >${fit(values.join(", "), room)}</text
         >
       </g>
