@@ -146,7 +146,7 @@ var (
 var bboltWords = map[string]lang.Text{
 	"hint": {
 		EN: "Drag the handle from commit to commit. Hatched pages are on the free list.",
-		ZH: "拖動把手，查看每一次提交。畫線的頁在free list中。",
+		ZH: "拖動把手，查看每一次提交。斜線頁在空閒列表中。",
 	},
 	"step":    {EN: "Step", ZH: "步驟"},
 	"meta":    {EN: "Meta", ZH: "meta"},
@@ -160,7 +160,7 @@ var bboltWords = map[string]lang.Text{
 	"reader":  {EN: "reader", ZH: "讀取"},
 	"current": {EN: "tx {}, current", ZH: "tx {}，使用中"},
 	"torn":    {EN: "wrong checksum", ZH: "檢查碼不對"},
-	"free":    {EN: "Free list (hatched): {}", ZH: "free list（畫線的頁）：{}"},
+	"free":    {EN: "Free list (hatched): {}", ZH: "空閒列表（斜線頁）：{}"},
 	"pending": {
 		EN: "{} pages are pending: not reused while the reader is open",
 		ZH: "{}頁是pending：讀取交易結束前不能使用",

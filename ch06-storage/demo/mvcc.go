@@ -74,6 +74,8 @@ func playMVCC(story lang.Story) error {
 	story.Draw("replayed", historyOf(s, saved, 0), isReplayed)
 	showState(story, s, "replayed")
 	showKeyIndex(story, s)
+	s.Commit()
+	story.Draw("committed", historyOf(s, s.reached(), 0), isCommitted)
 
 	for _, before := range read {
 		rev := before.Read

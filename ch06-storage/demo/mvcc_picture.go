@@ -149,6 +149,7 @@ var (
 		EN: "The entries after the consistent index are applied again, and get the same revisions.",
 		ZH: "consistent index之後的條目再套用一次，得到同樣的revision。",
 	}
+	isCommitted    = lang.Text{EN: "After the next commit, the file has all five records.", ZH: "再提交一次，五筆記錄就都在檔案裡了。"}
 	removesNothing = lang.Text{EN: "A compaction at %d removes nothing.", ZH: "在%d壓縮，沒有刪除任何記錄。"}
 	removes        = lang.Text{
 		EN: "A compaction at %d removes %d of %d records, but not the oldest.",
@@ -161,7 +162,7 @@ var (
 
 	isNewer    = lang.Text{EN: "newer than %d", ZH: "比%d新"}
 	isWatched  = lang.Text{EN: "a watch needs it", ZH: "watch需要它"}
-	isTheValue = lang.Text{EN: "the value at %d", ZH: "是%d的值"}
+	isTheValue = lang.Text{EN: "the value at %d", ZH: "在%d仍有效"}
 	isUnneeded = lang.Text{EN: "outdated at %d", ZH: "在%d已過時"}
 )
 
@@ -175,15 +176,16 @@ var historyWords = map[string]lang.Text{
 	"memory":     {EN: "in memory", ZH: "在記憶體中"},
 	"records":    {EN: "Changes", ZH: "變更"},
 	"bucket":     {EN: "records in a file", ZH: "檔案中的記錄"},
+	"file":       {EN: "File", ZH: "檔案"},
 	"client":     {EN: "Client has seen", ZH: "客戶端已收到"},
 	"write":      {EN: "Now: {}", ZH: "現在：{}"},
 	"read":       {EN: "Read at {}", ZH: "在{}讀取"},
 	"compact":    {EN: "Compact at {}", ZH: "在{}壓縮"},
 	"refused":    {EN: "reads are refused", ZH: "不能再讀取"},
 	"generation": {EN: "a generation", ZH: "生命週期"},
-	"tombstone":  {EN: "a tombstone", ZH: "墓碑"},
-	"version":    {EN: "version {}", ZH: "版本{}"},
-	"created":    {EN: "created at {}", ZH: "創建於{}"},
+	"tombstone":  {EN: "tombstone", ZH: "墓碑"},
+	"version":    {EN: "version {}", ZH: "version {}"},
+	"created":    {EN: "created {}", ZH: "創建於{}"},
 	"unsaved":    {EN: "not on disk yet", ZH: "尚未提交到檔案"},
 	"entry":      {EN: "entry {}", ZH: "條目{}"},
 	"crash":      {EN: "lost in the crash", ZH: "當機時遺失"},

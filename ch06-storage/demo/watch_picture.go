@@ -201,7 +201,7 @@ var watchSentences = map[[2]string]lang.Text{
 	},
 	{"sync", "synced"}: {
 		EN: "The sync loop reads the events that %[1]s missed. It is now synced.",
-		ZH: "同步迴圈從歷史讀出%[1]s缺少的事件，它成為synced。",
+		ZH: "後台迴圈從歷史讀出%[1]s缺少的事件，它成為synced。",
 	},
 	{"sync", "gone"}: {
 		EN: "%[1]s needs %[2]d, but the history begins at %[4]d. It ends with an error.",
@@ -275,7 +275,7 @@ var watchWords = map[string]lang.Text{
 		ZH: "已壓縮：事件不在了，鍵目前的值還在",
 	},
 	"synced":      {EN: "served by writes", ZH: "由寫入通知"},
-	"unsynced":    {EN: "by the sync loop", ZH: "由同步迴圈補上"},
+	"unsynced":    {EN: "by the sync loop", ZH: "由後台迴圈補上"},
 	"victim":      {EN: "waits for room", ZH: "等待空間"},
 	"needs":       {EN: "needs {}", ZH: "需要{}"},
 	"free":        {EN: "{} KiB free", ZH: "還有{} KiB"},

@@ -81,8 +81,8 @@ func (b *tab) showFrame(step int, width int64) {
 // record. The key w then switches to the run with the planted bug, which marks a record as broken.
 func TestTheHandleDragsACompaction(t *testing.T) {
 	b := newTab(t, pages)
-	b.open("/en/ch06-storage/book/en/6.2.1d.md?demo=ch06-storage/mvcc&step=14")
-	b.waitStep(14)
+	b.open("/en/ch06-storage/book/en/6.2.1d.md?demo=ch06-storage/mvcc&step=15")
+	b.waitStep(15)
 	assert.Equal(t, 2, eval[int](b, `$$("[data-record]:has(.gone)").length`))
 
 	at := eval[[2]float64](b, `(box => [box.x + box.width / 2, box.y + box.height / 2])($(".grip").getBoundingClientRect())`)
@@ -99,6 +99,17 @@ func TestTheHandleDragsACompaction(t *testing.T) {
 
 	b.press("w")
 	b.waitFor(`$('[data-record="2.0"] .broken') && $("#code .cut")`)
+}
+
+// Even on a phone, the records and the log must have the labels that lesson 6 talks about.
+func TestTheRecordsKeepTheirLabelsOnAPhone(t *testing.T) {
+	b := newTab(t, pages)
+	b.openDemo("ch06-storage/mvcc", lang.English)
+	b.resize(390, 800)
+	for step, labels := range map[int]string{3: "Key index.*File.*size=M.*version 2", 8: "WAL.*consistent index 2"} {
+		b.showFrame(step, 390)
+		b.waitFor(`/%s/.test($(".stage").textContent)`, labels)
+	}
 }
 
 // Lesson 6 begins by asking what a map can tell a client. Until the text answers, the picture must show only what is in

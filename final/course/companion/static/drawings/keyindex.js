@@ -69,7 +69,7 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
   if (mark === "map") return html`<${PlainMap} ...${shared} />`;
 
   return html`
-    ${view.wide && html`<${RowNames} ...${shared} />`}
+    <${RowNames} ...${shared} />
     <${Axis} ...${shared} />
     <g class="key-index"><${state.keys ? KeyIndex : LostIndex} ...${shared} /></g>
     ${columns.map(
@@ -97,14 +97,20 @@ function layout(state, frames, step, width, height) {
   const columnX = rev => left + allRecords.findIndex(record => record.rev === rev) * columnWidth;
 
   // Vertical distances are given for a nominal height, and scaled to the actual one.
-  const compactHeight = wide ? 320 : 300;
+  const compactHeight = wide ? 320 : 310;
   const scale = Math.min(height / (roomy ? 400 : compactHeight), 1.5);
   const axisY = 34;
   const keysY = axisY + 62 * scale;
 
+  // On a phone, the records are smaller, and their details give way to the log or to notes.
+  const showsDetails = wide || !(showsLog || state.compacted);
+  const lineHeight = wide ? 19 : 16;
+  const margin = wide ? 5 : 2;
+
   return {
     wide,
     showsLog,
+    showsDetails,
     isReplay: frames[step].name === "replayed",
     showsBytes: wide && roomy && !showsLog,
     allRecords,
@@ -122,7 +128,11 @@ function layout(state, frames, step, width, height) {
     keysRuleY: keysY - 34 * scale,
     laneY: key => keysY + Object.keys(state.keys).indexOf(key) * 48 * scale,
     recordsY: axisY + 152 * scale,
-    recordHeight: wide ? 84 : 50,
+    recordHeight: (showsDetails ? 4 : 2) * lineHeight + 8,
+    recordWidth: columnWidth - 2 * margin,
+    recordX: rev => columnX(rev) + margin,
+    recordFont: wide ? "mono" : "small",
+    lineHeight,
     lastRowY: Math.min(338 * scale, height - 26),
   };
 }
@@ -130,7 +140,7 @@ function layout(state, frames, step, width, height) {
 // PlainMap draws the last value of each key. Below that is a client that has seen only the first
 // revision, with a question mark in place of each later record.
 function PlainMap({ view, say }) {
-  const { left, width, keysY, recordsY, columnWidth, allRecords } = view;
+  const { left, width, keysY, recordsY, recordWidth, allRecords } = view;
   const values = new Map(allRecords.map(record => [record.key, record.value]));
 
   function drawPair([key, value]) {
@@ -141,10 +151,10 @@ function PlainMap({ view, say }) {
 
   function drawEvent({ rev, main, key, value }) {
     const isSeen = main === view.mains[0];
-    const box = { x: view.columnX(rev) + 5, y: recordsY, width: columnWidth - 10, height: 50 };
-    const pair = view.wide ? `${key}=${value}` : value;
+    const box = { x: view.recordX(rev), y: recordsY, width: recordWidth, height: 50 };
+    const pair = `${key}=${value}`;
     const look = isSeen ? { outline: "record", text: pair } : { outline: "marked", text: "?" };
-    return html`<${Tile} font="mono" rx="6" ...${look} ...${box} />`;
+    return html`<${Tile} font=${view.recordFont} rx="6" ...${look} ...${box} />`;
   }
 
   const client = { y: recordsY + (view.wide ? 30 : 72), rule: recordsY - 14, width };
@@ -163,6 +173,13 @@ function PlainMap({ view, say }) {
 
 function RowNames({ view, say }) {
   const { width, axisY, keysY, keysRuleY, recordsY } = view;
+  if (!view.wide) {
+    return html`
+      <g class="key-index"><${Part} y=${keysY - 26} name=${say("index")} /></g>
+      <${Part} y=${recordsY - 6} name=${say("file")} />
+    `;
+  }
+
   const index = { y: keysY - 4, name: say("index"), note: say("memory"), rule: keysRuleY };
   return html`
     <${Part} y=${axisY + 5} name=${say("revision")} />
@@ -249,12 +266,10 @@ function Log({ frames, state, view, say }) {
   }
 
   return html`
-    ${view.wide && html`<${Part} y=${y + 17} name="WAL" />`} ${writes.map(drawEntry)}
+    <${Part} y=${view.wide ? y + 17 : y - 6} name="WAL" />
+    ${writes.map(drawEntry)}
     <path class="commit" d="M${barX} ${view.recordsY}V${y + height}" />
-    ${view.wide &&
-    html`<text x=${barX - 8} y=${y - 10} class="end strong"
-      >consistent index ${state.saved.index}</text
-    >`}
+    <text x=${barX - 8} y=${y - 6} class="end strong">consistent index ${state.saved.index}</text>
   `;
 }
 
@@ -296,7 +311,7 @@ function Generations({ name, state, view, isMarked, say }) {
     const from = view.centerX(revs[0]) - overhang;
     const to = isTombstone(last) ? view.centerX(last) + overhang : view.mainEnd(state.rev) - 6;
     // The slider draws a line at the compacted revision, so the name must stay clear of that line.
-    const isAtHandle = view.wide && revs[0].startsWith(state.compacted + ".0");
+    const isAtHandle = view.columnX(revs[0]) > 0 && revs[0].startsWith(state.compacted + ".0");
     const nameX = isAtHandle ? view.columnX(revs[0]) : from;
     const hasCaption = view.columnWidth > 125 && revs.length > 1;
     const captionX = (view.centerX(revs[0]) + view.centerX(revs[1])) / 2;
@@ -334,7 +349,7 @@ function Bead({ rev, x, y, recordY, marked }) {
 // Record draws a record in the file. It gets a cross if a compaction removed it although a read or
 // a watch still needs it.
 function Record({ record, state, view, isMarked, say, onChoose }) {
-  const width = view.columnWidth - 10;
+  const width = view.recordWidth;
   const height = view.recordHeight;
   const box = { width, height, rx: 6 };
   const halo = { ...grown(box, 4), rx: 9 };
@@ -347,18 +362,19 @@ function Record({ record, state, view, isMarked, say, onChoose }) {
   else if (isUnsaved) look = "memory";
   else boxLook = isMarked(record) ? "marked" : "record";
 
-  let content = view.wide ? "del " + record.key : record.key;
-  let details = say("tombstone");
+  let content = "del " + record.key;
+  let details = [say("tombstone")];
   if (record.created) {
-    content = view.wide ? `${record.key}=${record.value}` : record.value;
-    details = say("created", record.created);
+    content = `${record.key}=${record.value}`;
+    details = [say("created", record.created), say("version", record.version)];
   }
-  const version = record.created > 0 && say("version", record.version);
+  const drawLine = (text, row, font) =>
+    html`<text x=${view.wide ? 8 : 3} y=${row * view.lineHeight} class=${font}>${text}</text>`;
 
   const motion = thing(`record ${record.rev} ${record.gone}`, {
     grows: record.gone ? "down" : "right",
   });
-  const transform = `translate(${view.columnX(record.rev) + 5} ${view.recordsY})`;
+  const transform = `translate(${view.recordX(record.rev)} ${view.recordsY})`;
   const button = pressable(undefined, () => onChoose(record.rev));
 
   // CSS classes such as "gone" style the first child of their group as a box. The group of texts
@@ -374,10 +390,8 @@ function Record({ record, state, view, isMarked, say, onChoose }) {
         </g>
         <g class="${look} t0">
           <rect />
-          <text x="8" y="19" class="mono strong">${record.rev}</text>
-          <text x="8" y="39" class="mono">${content}</text>
-          ${view.wide && html`<text x="8" y="58" class="axis">${details}</text>`}
-          ${view.wide && version && html`<text x="8" y="75" class="axis">${version}</text>`}
+          ${drawLine(record.rev, 1, "mono strong")} ${drawLine(content, 2, view.recordFont)}
+          ${view.showsDetails && details.map((text, i) => drawLine(text, 3 + i, "axis"))}
         </g>
       </g>
       ${isBroken && html`<${Cross} x=${width - 14} y=${14} r=${6} />`}

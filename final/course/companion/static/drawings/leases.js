@@ -205,7 +205,7 @@ function Renewals({ renewals, state, view, say }) {
 
   return html`
     ${renewals.map(renewal => html`<${RenewalArrow} renewal=${renewal} view=${view} />`)}
-    ${view.wide && html`<text x=${captionX} y=${y} class="end faint">${say("renewals")}</text>`}
+    <text x=${captionX} y=${y} class="end faint">${say("renewals")}</text>
     ${hasJustRenewed &&
     html`<text x=${view.x(state.now) + 12} y=${y} class="soft renewal-note">${say(outcome)}</text>`}
   `;
@@ -239,12 +239,14 @@ function MemberRow({ i, state, past, markedRow, view, say }) {
   const y = view.laneY(member.name);
   const role = say(member.primary ? "primary" : "other");
   const roleLook = member.primary ? "strong" : "faint";
+  const rolePlace = view.wide ? { x: 28, y: y + 5 } : { y: view.y[member.name] + 6 };
+  const showsRole = view.wide || (member.primary && !member.cutOff);
   const Expiry = member.expiry ? ExpiryBar : NoExpiry;
 
   return html`
     <g class="member-row" data-member=${member.name}>
       <text y=${y + 5} class="strong large">${member.name}</text>
-      ${view.wide && html`<text x="28" y=${y + 5} class=${roleLook}>${role}</text>`}
+      ${showsRole && html`<text ...${rolePlace} class=${roleLook}>${role}</text>`}
       ${member.cutOff && html`<text y=${view.y[member.name] + 6} class="bad">${say("cut")}</text>`}
       <path class="thin" d="M${view.left} ${y}H${view.x(state.now)}" />
       <${PrimaryPeriod} ...${{ i, y, state, past, view }} />

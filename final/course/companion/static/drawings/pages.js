@@ -71,9 +71,9 @@ function layout({ trees, pages }, ids, states, width, height) {
   const left = wide ? 76 : 52;
   const room = width - left;
   const boxHeight = roomy ? 30 : 22;
-  const fileY = height - (roomy ? 58 : 24);
+  const fileY = height - (roomy ? 58 : 44);
   const top = roomy ? 62 : 48;
-  const bottom = fileY - (roomy ? 48 : 28);
+  const bottom = fileY - (roomy ? 48 : 36);
 
   const columns = trees.some(isReader) ? [0.1, 0.42, 0.74] : [0, 0.3, 0.68];
   const treeX = tree => left + room * columns[tree.meta + 1];
@@ -88,7 +88,7 @@ function layout({ trees, pages }, ids, states, width, height) {
     return treeX(trees.findLast(tree => pagesOf(tree, pages).includes(id)));
   }
 
-  const leafSize = { width: Math.min(leafPitch - 6, 120), height: roomy ? 44 : boxHeight };
+  const leafSize = { width: Math.min(leafPitch - 6, 120), height: roomy ? 44 : 38 };
   const innerSize = { width: wide ? 84 : 58, height: boxHeight };
   const fileX = wide ? left : 0;
   const cellPitch = (width - fileX) / Math.max(...states.map(state => state.pages.length));
@@ -97,6 +97,7 @@ function layout({ trees, pages }, ids, states, width, height) {
     wide,
     roomy,
     width,
+    height,
     left,
     treeX,
     x,
@@ -195,7 +196,7 @@ function TreePage({ id, ...shared }) {
   const motion = thing(nameOf(id, pages), copying);
 
   const label = place.width > 52 ? say("page", id) : id;
-  let note = view.roomy && records && `${records[0]}–${records.at(-1)}`;
+  let note = records && `${records[0]}–${records.at(-1)}`;
   if (note && place.width > 90) note = say("records", note);
   return html`
     <g class=${classes(free && "older-tree")}>
@@ -209,6 +210,7 @@ function File(shared) {
   const { state, view, say } = shared;
   const { pages, pending } = state;
   const { fileY: y, width } = view;
+  const noteY = view.height - 6;
   const free = pages.flatMap((page, id) => (page.free ? id : []));
 
   function drawPage({ written }, id) {
@@ -219,16 +221,15 @@ function File(shared) {
 
   return html`
     <path class="grid" d="M0 ${y - 10}H${width}" />
-    ${view.wide &&
-    html`<${Part}
-      y=${y + 14}
+    <${Part}
+      y=${view.wide ? y + 14 : noteY}
       name=${say("file")}
       note=${view.roomy && say("pages", pages.length)}
-    />`}
+    />
     ${pages.map(drawPage)}
-    ${view.roomy &&
+    ${(view.wide || !pending) &&
     html`
-      <text x=${view.left} y=${y + 52} class=${pending ? "strong" : "soft free-list"}>
+      <text x=${view.left} y=${noteY} class=${pending ? "strong" : "soft free-list"}>
         ${pending ? say("pending", pending) : say("free", free.join(", "))}
       </text>
     `}
