@@ -76,7 +76,7 @@ func playTimeout(c *cluster) {
 
 	c.Title(aloneTitle)
 	c.Cut("m3")
-	note := lang.Text{EN: "cut off from m1 and m2", ZH: "與m1、m2斷開"}
+	note := lang.Text{EN: "cut off from m1 and m2", ZH: "與其他成員斷開"}
 	d.Draw("cut", sequence.Call{From: lane("m3"), Note: note, Lost: "party"}, m3IsCut)
 	time.Sleep(10 * time.Second)
 	put("b")

@@ -85,8 +85,8 @@ func playLock(c *cluster) {
 		l.wrote(name, m.FencingToken(), r.Succeeded)
 		return fmt.Sprintf("token %d, succeeded=%t", m.FencingToken(), r.Succeeded)
 	}
-	c.expect("A: put if IsOwner", write("A", a), "false")
 	c.expect("B: put if IsOwner", write("B", b), "true")
+	c.expect("A: put if IsOwner", write("A", a), "false")
 	drawFileServer(c.Story, a.FencingToken(), b.FencingToken())
 
 	c.Title(expiredTitle)

@@ -73,6 +73,9 @@ func (l *contenders) joined(name string, session *concurrency.Session, locked ch
 	l.names[int64(session.Lease())] = name
 	c := sequence.Call{From: contender(name), To: theCluster, Ask: name + ": Lock"}
 	if len(locked) == 0 {
+		queue := l.queue()
+		ahead := queue[len(queue)-2]
+		c.Ask += ", watch lock/" + l.names[ahead.Lease]
 		l.Draw("lock "+name, c, waitsInQueue.With(name))
 		return
 	}

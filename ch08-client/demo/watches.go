@@ -102,9 +102,9 @@ func playCutOff(c *cluster) {
 func playKubernetes(c *cluster) {
 	client := c.client("client", "m1")
 	const pods = "pods/"
-	read := c.put(client, pods+"a", "1")
-	c.put(client, pods+"b", "1")
-	created := c.put(client, pods+"c", "1")
+	read := c.put(client, pods+"a", "old")
+	c.put(client, pods+"b", "old")
+	created := c.put(client, pods+"c", "old")
 
 	c.Title(updateTitle, read)
 	picture := board.New(c.Story, "pods", apiServers, c.changes(client))
@@ -116,18 +116,19 @@ func playKubernetes(c *cluster) {
 		drawUpdate(picture, server, fmt.Sprintf("if mod_revision = %d\nput pods/a %s", read, value), r.Succeeded)
 		return fmt.Sprintf("succeeded=%t, revision %d", r.Succeeded, r.Header.Revision)
 	}
-	c.expect("first update:", update(0, "2"), "true")
-	c.expect("second update:", update(1, "3"), "false")
+	c.expect("first update:", update(0, "on"), "true")
+	c.expect("second update:", update(1, "off"), "false")
 
 	c.Title(listTitle)
 	first := play.Get(client.Get(c.ctx, pods, clientv3.WithPrefix(), clientv3.WithLimit(2)))
 	listed := first.Header.Revision
-	c.expect(fmt.Sprintf("page 1, finds revision %d:", listed), pairs(first.Kvs...), "b=1")
+	c.expect(fmt.Sprintf("page 1, finds revision %d:", listed), pairs(first.Kvs...), "b=old")
 	picture.PointOut("")
 	picture.Draw(firstPage, board.Call{Request: "get pods/ --limit=2", Response: pairs(first.Kvs...), ReadAt: listed})
 	play.Get(client.Txn(c.ctx).If(clientv3.Compare(clientv3.ModRevision(pods+"c"), "=", created)).
-		Then(clientv3.OpPut(pods+"c", "2")).Commit())
-	picture.Draw(podChanges, board.Call{Client: 1, Request: fmt.Sprintf("if mod_revision = %d\nput pods/c 2", created)})
+		Then(clientv3.OpPut(pods+"c", "new")).Commit())
+	request := fmt.Sprintf("if mod_revision = %d\nput pods/c new", created)
+	picture.Draw(podChanges, board.Call{Client: 1, Request: request})
 
 	// resume reads the second page and starts the watch, and checks that both give the expected results.
 	resume := func(page, event string) {
@@ -141,9 +142,9 @@ func playKubernetes(c *cluster) {
 		drawResult(picture, watchesRest, watched,
 			board.Call{Request: fmt.Sprint("watch pods/ --rev=", listed+1), ReadAt: listed, WatchFrom: listed + 1})
 	}
-	resume("c=1", "c=2")
+	resume("c=old", "c=new")
 
-	last := c.put(client, "nodes/n", "1")
+	last := c.put(client, "nodes/n", "up")
 	c.Title(tooOldTitle, last)
 	play.Get(client.Compact(c.ctx, last))
 	picture.Draw(losesPast.With(last), board.Call{Client: 1, Request: fmt.Sprint("compact ", last)})

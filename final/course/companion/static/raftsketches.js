@@ -64,6 +64,7 @@ export function Machines({ name, width, height, say }) {
  * @property {string[]} [callers] The label of the arrow that points to each member, if it has one.
  * @property {number} [rejects] The member whose caller fails.
  * @property {number[]} [copy] The member that sends its data, and the one that receives it.
+ * @property {string} [copyLabel] The label of the arrow between them, if not the usual one.
  * @property {boolean} [isForced] Whether m3 has made itself the leader of a cluster of its own. If
  *   there is another leader, the cluster has split.
  */
@@ -86,7 +87,13 @@ function incidents(say) {
       callers: [say("accepted", 301)],
     },
     forgotten: { disks: [newer, empty, older], leader: 2, down: [0], marked: [1, 2] },
-    learner: { disks: thrice(newer), leader: 0, marked: [1], copy: [0, 1] },
+    learner: {
+      disks: thrice(newer),
+      leader: 0,
+      marked: [1],
+      copy: [0, 1],
+      callers: ["", say("rejoins")],
+    },
     survivor: { disks: ["?", "?", say("orders", 400)], marked: [2] },
     forced: { disks: ["?", "?", "401: rice"], marked: [2], isForced: true, callers: ["", "", ok] },
     twins: {
@@ -102,7 +109,14 @@ function incidents(say) {
     disagree: { disks: [bad, good, good], leader: 0, wrong: [0] },
     spread: { disks: [bad, bad, good], leader: 0, wrong: [0, 1], copy: [0, 1] },
     cured: { disks: thrice(good), leader: 1, marked: [0], copy: [1, 0] },
-    certified: { disks: thrice("TLS"), leader: 0, marked: [0], callers: [say("connected")] },
+    certified: {
+      disks: thrice("TLS"),
+      leader: 0,
+      marked: [0],
+      callers: [say("forShop")],
+      copy: [1, 0],
+      copyLabel: say("forPeers"),
+    },
     expired: {
       disks: thrice(say("outdated")),
       leader: 0,
@@ -122,7 +136,7 @@ function incidents(say) {
 // frame surrounds the members that form one cluster.
 export function Members({ name, width, height, say }) {
   const incident = incidents(say)[name];
-  const { disks, copy, leader, isForced } = incident;
+  const { disks, copy, copyLabel = say("database"), leader, isForced } = incident;
   const pitch = width / 3;
   const unit = Math.min(height, 480) / 20;
   const centerX = i => (i + 0.5) * pitch;
@@ -139,7 +153,7 @@ export function Members({ name, width, height, say }) {
     const points = [...vertical(from, top, bottom), ...vertical(to, bottom, top)];
     return html`
       <${Arrow} points=${points} />
-      <text ...${point((from + to) / 2, bottom + 20)} class="mid strong">${say("database")}</text>
+      <text ...${point((from + to) / 2, bottom + 20)} class="mid strong">${copyLabel}</text>
     `;
   }
 

@@ -4,7 +4,7 @@
 // ch08-client/demo/cutoff_picture.go.
 
 import { html } from "../vendor/preact-htm.js";
-import { Arrow, Cross, Disc, around, classes, hue, unique } from "../draw.js";
+import { Arrow, Cross, Disc, around, classes, horizontal, hue, unique, vertical } from "../draw.js";
 import { thing } from "../motion.js";
 import { Bead, Tag } from "./board-parts.js";
 
@@ -61,7 +61,7 @@ function layout(width, height) {
     ? { x: width - 221, y: 8, width: 220, height: height - 16 }
     : { x: width - 205, y: height - 78, width: 204, height: 76 };
   const left = wide ? 90 : 68;
-  const lonely = { x: (wide ? 0.52 : 0.76) * width, y: (wide ? 0.5 : 0.36) * height, side: -1 };
+  const lonely = { x: (wide ? 0.48 : 0.76) * width, y: (wide ? 0.5 : 0.36) * height, side: -1 };
 
   return {
     wide,
@@ -148,20 +148,21 @@ function Member({ member, x, y, side, state, view, say }) {
 // result. The line becomes an arrow when the result has just arrived.
 function Call({ call, result, marked, place, view, say }) {
   const member = view.members.at(-1);
-  const from = view.wide
-    ? { x: member.x + view.r + 6, y: member.y + (place.y - member.y) / 12 }
-    : { x: member.x, y: member.y + view.r + 4 };
-  const to = view.wide
-    ? { x: view.client.x - 3, y: place.y }
-    : { x: member.x, y: view.client.y - 3 };
+  const bendX = view.client.x - 26;
+  const points = view.wide
+    ? [
+        ...horizontal(member.y, member.x + view.r + 6, bendX),
+        ...horizontal(place.y, bendX, view.client.x - 3),
+      ]
+    : vertical(member.x, member.y + view.r + 4, view.client.y - 3);
   const hasArrived = result && !silences.includes(result);
   const text = result ? (say(result) ?? result) : "…";
   const motion = hasArrived && thing(result, { from: "m3", turn: 1 });
 
   return html`
     ${hasArrived && marked
-      ? html`<${Arrow} reply points=${[from, to]} />`
-      : html`<path class="drawn" d="M${from.x} ${from.y}L${to.x} ${to.y}" />`}
+      ? html`<${Arrow} reply points=${points} />`
+      : html`<path class="drawn" d="M${points.map(({ x, y }) => `${x} ${y}`).join("L")}" />`}
     <text x=${place.x} y=${place.y - 18} class=${classes("mid", !marked && "soft")}
       >${say(call) ?? call}</text
     >

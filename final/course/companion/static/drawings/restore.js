@@ -5,7 +5,7 @@
 // A lesson can highlight "backup", "cluster", "watcher", "resumes" and "canceled".
 
 import { html } from "../vendor/preact-htm.js";
-import { Arrow, horizontal, unique } from "../draw.js";
+import { Arrow, unique } from "../draw.js";
 import { thing } from "../motion.js";
 import { Bead, Box, Glow, Label, boxAt, layoutStage, turns } from "../requests.js";
 
@@ -78,7 +78,7 @@ function layout(props) {
   const revisions = unique(used)
     .filter(revision => revision > 0)
     .sort((a, b) => a - b);
-  const start = stage.wide ? 165 : 0;
+  const start = stage.wide ? 165 : 54;
   const pitch = (stage.width - start) / revisions.length;
 
   return {
@@ -113,7 +113,7 @@ function Axis({ view }) {
   }
 
   return html`
-    ${wide && html`<text y="14" class="soft">revision</text>`}
+    <text y="14" class="soft">revision</text>
     <path class="thin" d="M${view.start} 22H${view.width}" data-backdrop=${revisions.length} />
     ${revisions.map(drawRevision)}
   `;
@@ -153,12 +153,12 @@ function bandOf(row, x, view) {
 
 function Backup({ view }) {
   const band = bandOf("original", view.revisionX(view.saved) + view.pitch / 2, view);
+  const label = view.wide
+    ? { x: band.x + band.width / 2, y: band.y - 8 }
+    : { x: view.start / 2 - 2, y: view.rows.original + 5 };
   return html`
     <rect class=${view.glow("backup") || "record"} ...${band} />
-    ${view.wide &&
-    html`<text x=${band.x + band.width / 2} y=${band.y - 8} class="mid soft"
-      >${view.say("backup")}</text
-    >`}
+    <text ...${label} class="mid soft">${view.say("backup")}</text>
   `;
 }
 
@@ -167,7 +167,7 @@ function Compacted({ revision, view }) {
   return html`
     <g class="gone">
       <rect ...${band} />
-      <text x=${band.x + band.width * 0.55} y=${view.rows.restored + 5} class="mid"
+      <text x=${band.x + band.width * 0.6} y=${view.rows.restored + 5} class="mid"
         >${view.say("compacted")}</text
       >
     </g>
@@ -188,9 +188,9 @@ function Watch({ watch, missed, view }) {
   const notice = boxAt((x + view.width) / 2, rows.watcher, say("canceled", watch.canceled));
   const bead = { y: rows.restored, width: 2 * r, height: 2 * r, rx: r };
   const origin = { x, y: rows.restored + r * 1.45 };
-  const onward = watch.canceled
-    ? horizontal(notice.y, x, notice.x - notice.width / 2 - 5)
-    : [{ x, y: rows.watcher - r - 3 }];
+  const target = watch.canceled
+    ? { x: notice.x - notice.width / 3, y: notice.y - notice.height / 2 - 6 }
+    : { x, y: rows.watcher - r - 3 };
   const motion = thing("notice", { from: [origin], turn: turns.response });
 
   return html`
@@ -201,11 +201,10 @@ function Watch({ watch, missed, view }) {
     ${missed.map(
       put => html`<${Glow} glow="harmed" x=${view.revisionX(put.revision)} ...${bead} />`,
     )}
-    <${Arrow} points=${[origin, ...onward]} reply />
+    <${Arrow} points=${[origin, target]} reply />
     ${watch.canceled > 0 &&
     html`<${Box} ...${notice} glow=${view.glow("canceled")} motion=${motion} />`}
-    ${view.wide &&
-    missed.map(
+    ${missed.map(
       put =>
         html`<text x=${view.revisionX(put.revision)} y=${rows.restored + r + 24} class="mid bad"
           >${say("missed")}</text

@@ -106,9 +106,16 @@ function layout(calls, now, width, height) {
   const lanesArea = wide
     ? { top: 18, bottom: rowsTop - 32, plainGap: height / 8 }
     : { top: 10, bottom: rowsTop - 12, plainGap: 19 };
+  const lanes = layoutLanes(calls, lanesArea);
+
+  // Narrow cards leave room for the previous call. On a phone, they may be too tall for their gap.
+  const cards = calls.map(call => {
+    const narrow = layoutCards(call, 104);
+    const stackHeight = -2 * narrow[0].y;
+    return wide || stackHeight < lanes.largeGap - 10 ? narrow : layoutCards(call, room - 44);
+  });
 
   // Each column is as wide as its cards need. If there is room to spare, all are stretched.
-  const cards = calls.map(call => layoutCards(call, wide ? 104 : room - 44));
   const widths = cards.map(column => {
     const padding = column.length > 1 ? 3 * arrowX : 2 * arrowX;
     return Math.max(...column.map(card => card.width)) + padding;
@@ -131,7 +138,7 @@ function layout(calls, now, width, height) {
     x: i => left + (widthOfColumns(0, i - 1) - widthOfColumns(0, oldest - 1)) * stretch,
     cardsOf: i => cards[i],
     replyOffset: i => widths[i] * stretch - 2 * arrowX,
-    ...layoutLanes(calls, lanesArea),
+    ...lanes,
     rowsTop,
     rowY: i => rowsTop + (i + 0.5) * rowHeight + 2,
   };
@@ -159,7 +166,7 @@ function layoutLanes(calls, { top, bottom, plainGap }) {
   for (let gap = 0; gap < laneCount - 1; gap++) {
     laneYs.push(laneYs[gap] + (labeledGaps.has(gap) ? largeGap : smallGap));
   }
-  return { laneYs, labelY: call => laneYs[gapOf(call)] + largeGap / 2 };
+  return { laneYs, largeGap, labelY: call => laneYs[gapOf(call)] + largeGap / 2 };
 }
 
 // wrap breaks a label into lines no wider than maxWidth, where possible.
