@@ -91,6 +91,9 @@ var errBroken = errors.New("the disk is broken")
 // was saved (early is true), the drawing leaves out the steps that save the entry.
 func drawPaused(story lang.Story, value string, hops []hop.Hop, err error, early bool) {
 	w := trail.WaterfallOf("put k "+value, hops)
+	if err == nil {
+		w.Hops[len(w.Hops)-1].Label = "OK"
+	}
 	switch {
 	case early:
 		w.Hops = slices.DeleteFunc(w.Hops, func(h trail.Box) bool {
@@ -102,7 +105,6 @@ func drawPaused(story lang.Story, value string, hops []hop.Hop, err error, early
 			case hop.Committed:
 				h.Sentence = isQueuedEarly
 			case hop.Answered:
-				h.Value = outcome(err)
 				h.Broken = true
 				h.Sentence = isAnsweredEarly
 			}
@@ -110,7 +112,7 @@ func drawPaused(story lang.Story, value string, hops []hop.Hop, err error, early
 	case err != nil:
 		w.Hops = append(w.Hops,
 			trail.Box{Row: "disk", Step: hop.Saved, Broken: true, Sentence: syncFails},
-			trail.Box{Row: "call", Step: hop.Answered, Value: "error", Sentence: isStopped.With(err)})
+			trail.Box{Row: "call", Step: hop.Answered, Label: "error", Sentence: isStopped.With(err)})
 	}
 	w.DrawHops(story, value)
 }

@@ -84,6 +84,8 @@ var restartWords = map[string]lang.Text{
 	"waits":    {EN: "needs at least #{}", ZH: "至少要等到#{}"},
 	"ready":    {EN: "ready", ZH: "就緒"},
 	"empty":    {EN: "The log is empty.", ZH: "日誌是空的。"},
+
+	"unreplayed": {EN: "nothing replayed yet", ZH: "還沒開始重放"},
 }
 
 var openCaptions = []caption{{

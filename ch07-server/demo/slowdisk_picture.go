@@ -31,7 +31,7 @@ var slowDiskWords = map[string]lang.Text{
 	"waits":    {EN: "waits", ZH: "等待"},
 	"beats":    {EN: "heartbeats, {} ms", ZH: "心跳，每{}毫秒"},
 	"silence":  {EN: "no heartbeats", ZH: "沒有心跳"},
-	"timeout":  {EN: "election timeout, {} ms or more", ZH: "選舉逾時，至少{}毫秒"},
+	"timeout":  {EN: "timeout ≥ {} ms", ZH: "逾時 ≥ {}毫秒"},
 	"elected":  {EN: "new\nleader", ZH: "新\nLeader"},
 	"logs":     {EN: "m1 logs: {}", ZH: "m1警告：{}"},
 }

@@ -35,6 +35,8 @@ func tracePut(story lang.Story, m *member) error {
 	story.Title(traceTitle)
 	hops = trail.Follow(hops, call)
 	trail.Print(story, hops)
-	trail.WaterfallOf("put k one", hops).DrawHops(story, "")
+	w := trail.WaterfallOf("put k one", hops)
+	w.Hops[len(w.Hops)-1].Label = "OK"
+	w.DrawHops(story, "")
 	return nil
 }

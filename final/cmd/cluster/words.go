@@ -114,7 +114,7 @@ In scripts: curl -X POST %[3]smembers/m1/kill
 	needsUser = lang.Text{
 		EN: "Authentication is enabled, and this console cannot sign in. Use etcdctl with --user, " +
 			"or turn authentication off: etcdctl --user root auth disable",
-		ZH: "叢集已啟用認證，而這個主控台無法登入。請改用etcdctl並加上--user，或關閉認證：etcdctl --user root auth disable",
+		ZH: "叢集已啟用認證，而這個控制台無法登入。請改用etcdctl並加上--user，或關閉認證：etcdctl --user root auth disable",
 	}
 
 	noRequest = lang.Text{
@@ -132,7 +132,7 @@ In scripts: curl -X POST %[3]smembers/m1/kill
 	badTxn = lang.Text{
 		EN: "Not sent: a transaction has one condition here (mod, create, ver, val or lease), " +
 			"and each request is a put, get or del. Usage: txn %s",
-		ZH: "請求沒有送出：主控台的交易只能有一個條件（mod、create、ver、val或lease），請求只能是put、get或del。用法：txn %s",
+		ZH: "請求沒有送出：控制台的交易只能有一個條件（mod、create、ver、val或lease），請求只能是put、get或del。用法：txn %s",
 	}
 	openQuote = lang.Text{EN: "Not sent: a quote is not closed.", ZH: "請求沒有送出：引號沒有成對。"}
 	notSent   = lang.Text{

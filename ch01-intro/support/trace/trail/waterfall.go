@@ -27,6 +27,7 @@ type Waterfall struct {
 type Box struct {
 	Row    string   `json:"row"`
 	Step   hop.Step `json:"step"`
+	Label  string   `json:"label,omitempty"` // if set, replaces the name of the step
 	Value  string   `json:"value,omitempty"` // ID, log position or revision to show with the step
 	Broken bool     `json:"broken,omitempty"`
 
@@ -121,7 +122,7 @@ func (w Waterfall) draw(story lang.Story, name string, sentence lang.Text) {
 			ZH: "goroutine之間的箭頭是channel、佇列或網路。",
 		},
 		"client":   {EN: "Client", ZH: "客戶端"},
-		"call":     {EN: "The call", ZH: "這次呼叫"},
+		"call":     {EN: "Handler", ZH: "handler"},
 		"reads":    {EN: "Read loop", ZH: "讀取迴圈"},
 		"node":     {EN: "Raft node", ZH: "raft節點"},
 		"loop":     {EN: "Raft loop", ZH: "raft迴圈"},
@@ -136,6 +137,8 @@ func (w Waterfall) draw(story lang.Story, name string, sentence lang.Text) {
 		"now":      {EN: "Now", ZH: "現在"},
 		"code":     {EN: "Last hop", ZH: "最後一步"},
 		"refused":  {EN: "refuse", ZH: "拒絕"},
+		"held":     {EN: "held up", ZH: "被拖住"},
+		"contents": {EN: "new and committed", ZH: "既是新條目，又已提交"},
 		"response": {EN: "Response", ZH: "回覆"},
 
 		"unreached": {EN: "not reached", ZH: "沒有到達"},

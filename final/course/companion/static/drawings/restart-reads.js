@@ -16,16 +16,19 @@ export function Reads(props) {
   const view = layout(props);
 
   return html`
-    ${view.wide &&
-    html`
-      <text y=${view.log.y + 5} class="strong">${say("log")}</text>
-      <text y=${view.band.y + 5} class="strong">${say("database")}</text>
-    `}
     ${state.entries.map(entry => html`<${Entry} ...${{ entry, state, view }} />`)}
     ${view.values.map(value => html`<${Value} ...${{ value, state, view }} />`)}
+    <text y=${view.log.y + 5} class="strong">${say("log")}</text>
+    <text x=${view.wide ? 0 : 38} y=${view.band.y + 5} class="strong">${say("database")}</text>
     ${view.reads.map((read, row) => html`<${Read} ...${{ read, row, state, view }} />`)}
     <${Cursor} ...${{ state, view }} />
   `;
+}
+
+// progressOf returns the label of the applied index. After a restart, that index is 0 although the
+// database has data, so the label speaks of the replay instead.
+export function progressOf({ held, applied }, say) {
+  return held > applied ? say("unreplayed") : say("applied", applied);
 }
 
 function layout(props) {
@@ -37,7 +40,7 @@ function layout(props) {
   // After the last put, there is room for the two entries that a member appends when it starts.
   const isPut = entry => entry.target === "v3";
   const slots = states.at(-1).entries.findLast(isPut).index + 2;
-  const left = stage.wide ? 80 : 6;
+  const left = stage.wide ? 80 : 30;
   const pitch = (width - left - 6) / slots;
   const after = index => left + index * pitch;
 
@@ -88,7 +91,7 @@ function Value({ value, state, view }) {
 function Cursor({ state, view }) {
   const x = view.after(state.applied);
   const ready = view.glow("ready") ? ` → ${view.say("ready")}` : "";
-  const flag = boxAt(x, topOf(view.log).y - 38, view.say("applied", state.applied) + ready);
+  const flag = boxAt(x, topOf(view.log).y - 38, progressOf(state, view.say) + ready);
   flag.x += ((state.applied > 0 ? -1 : 1) * flag.width) / 2;
   const motion = thing("applied", { turn: turns.effect });
 

@@ -12,7 +12,7 @@ import { hue } from "../draw.js";
 import { thing } from "../motion.js";
 import { Box, Exchange, Label, Link, Log, Progress } from "../requests.js";
 import { bottomOf, boxAt, layoutLog, layoutStage, topOf, turns } from "../requests.js";
-import { Reads } from "./restart-reads.js";
+import { Reads, progressOf } from "./restart-reads.js";
 
 /**
  * A RequestState, plus the following. See ch07-server/demo/restart_picture.go.
@@ -66,7 +66,7 @@ export function Drawing(props) {
     html`<${Label} x=${view.x(0.5)} y=${logY} text=${say("empty")} look="faint" />`}
     <${Progress}
       name="applied"
-      text=${say("applied", state.applied)}
+      text=${progressOf(state, say)}
       index=${state.applied}
       y=${view.appliedY}
       side=${-1}
@@ -100,9 +100,9 @@ function layout(props) {
   const term = state.applied > 0 && state.entries.at(-1).term;
   const isMuted = entry => !entry.target || (entry.target === "ready" && entry.term !== term);
 
-  // On a phone, the whole log fits only if the entries are flat and say no more than "v2" or "v3".
+  // On a phone, the whole log fits only if the entries are flat and say no more than "v2" or "put".
   const last = states.at(-1);
-  const shorten = entry => ({ ...entry, label: entry.target.startsWith("v") ? entry.target : "" });
+  const shorten = entry => ({ ...entry, label: { v2: "v2", v3: "put" }[entry.target] ?? "" });
   const entries = last.entries
     .map((entry, i) => state.entries[i] ?? entry)
     .map(entry => ({ ...entry, isMuted: isMuted(entry), textPart: partOf(entry.target) }));
@@ -118,8 +118,8 @@ function layout(props) {
   const targets = {
     members: boxAt(at(0.24, 0.33), memoryY, say("members", state.members)),
     ready: boxAt(at(0.93, 0.91), memoryY, say("ready")),
-    consistent: boxAt(at(0.29, 0.35), databaseY, `consistent${space}index ${state.consistent}`),
-    v3: boxAt(at(0.6, 0.64), databaseY, state.v3?.replace(" (", space + "(") ?? say("v3")),
+    consistent: boxAt(at(0.29, 0.38), databaseY, `consistent${space}index ${state.consistent}`),
+    v3: boxAt(at(0.6, 0.68), databaseY, state.v3?.replace(" (", space + "(") ?? say("v3")),
   };
   if (last.v2) targets.v2 = boxAt(at(0.56, 0.645), memoryY, state.v2 ?? say("v2"));
 

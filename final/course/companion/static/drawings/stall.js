@@ -44,13 +44,13 @@ export function Drawing(props) {
   `;
 }
 
-// layout measures time in heartbeat intervals, and puts the stall in the middle of the time line.
+// layout measures time in heartbeat intervals, and leaves room before and after the stall.
 function layout(props) {
   const { state, width, height } = props;
   const stage = layoutStage(props, "waits");
   const length = state.leads ? (state.millis ?? 0) / state.heartbeat : state.electionTicks;
-  const total = state.leads ? 15 : length + 20;
-  const begin = Math.floor((total - length) / 2);
+  const total = state.leads ? 15 : length + 30;
+  const begin = state.leads ? Math.floor((total - length) / 2) : 10;
   const end = begin + length;
   const start = stage.wide ? 125 : 118;
   const rows = {

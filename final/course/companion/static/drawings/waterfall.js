@@ -5,7 +5,8 @@
 //
 // The prop "mark" names the hops to highlight, as in "proposed applied". It can also name the
 // "database", the apply loop's "queue", and the wait "list", which maps the ID of each request to
-// the channel on which its caller waits. Without a mark, the current hop is highlighted.
+// the channel on which its caller waits. Without a mark, the current hop is highlighted. The mark
+// "contents" adds a note to the Ready, which says how it lists the entry.
 //
 // A lesson can hide parts of the drawing by their CSS classes: a row with its hops ("row-apply" and
 // so on), the hops that have not happened yet ("upcoming"), the queue ("apply-queue") and the
@@ -44,6 +45,7 @@ import * as Server from "../server.js";
  * @typedef {object} Hop
  * @property {string} row
  * @property {string} step
+ * @property {string} [label] The text of the box, if it is not the name of the step.
  * @property {string} [value] A value that the request acquires or is known by at this hop.
  * @property {boolean} [broken]
  */
@@ -81,6 +83,7 @@ export function Drawing({ state, states, step, width, height, mark, say, go }) {
   const isMarked = i =>
     mark ? mark.split(" ").includes(hops[i].step) : i === at && !state.response;
   const view = layout({ state, states, width, height, isMarked, say });
+  const marks = mark?.split(" ") ?? [];
 
   const stops = states.flatMap((other, i) => {
     if (other.request !== state.request) return [];
@@ -94,7 +97,7 @@ export function Drawing({ state, states, step, width, height, mark, say, go }) {
     label: say("now"),
   };
 
-  const shared = { state, view, say };
+  const shared = { state, view, marks, say };
   const drawLink = i =>
     html`<g class="row-${hops[i - 1].row} row-${hops[i].row}"><${Link} i=${i} ...${shared} /></g>`;
 
@@ -105,8 +108,7 @@ export function Drawing({ state, states, step, width, height, mark, say, go }) {
       ${view.rows.map(row => html`<g class="row-${row}"><${Row} row=${row} ...${shared} /></g>`)}
       <g class="last-hop"><${Caption} ...${shared} /></g>
       ${happened.map(i => html`<${Wait} i=${i} ...${shared} />`)}
-      ${range(1, hops.length - 1).map(drawLink)}
-      ${view.showsData && html`<${Data} marks=${mark?.split(" ") ?? []} ...${shared} />`}
+      ${range(1, hops.length - 1).map(drawLink)} ${view.showsData && html`<${Data} ...${shared} />`}
       ${hops.map((_, i) => html`<${HopBox} i=${i} marked=${isMarked(i)} ...${shared} />`)}
     </g>
   `;
@@ -134,7 +136,9 @@ function layout({ state, states, width, height, isMarked, say }) {
   const rowHeight = (height - captionHeight - top) / rows.length;
   const rowY = row => top + (rows.indexOf(row) + 0.5) * rowHeight;
 
-  const columns = layoutColumns(state, width - left, isMarked, say);
+  // On a phone, the hops inside a member are stacked, so that all of them can have a label.
+  const stacks = !wide && !usedRows.includes("client");
+  const columns = layoutColumns(state, width - left, stacks, isMarked, say);
   const afterX = i => left + sum(columns.slice(0, i + 1).map(column => column.pitch));
 
   return {
@@ -148,8 +152,8 @@ function layout({ state, states, width, height, isMarked, say }) {
     rowHeight,
     rowY,
     afterX,
-    place: i => ({ ...columns[i], x: afterX(i) - columns[i].pitch / 2, y: rowY(hops[i].row) }),
-    boxHeight: Math.min(rowHeight >= 70 ? 34 : 26, rowHeight - 6),
+    place: i => ({ ...columns[i], x: afterX(i) - columns[i].inset, y: rowY(hops[i].row) }),
+    boxHeight: Math.min(rowHeight >= 70 ? 34 : 26, rowHeight - (stacks ? 10 : 6)),
 
     // A frame with a response adds all hops of a request, so they move one after another.
     turnOf: i => (response ? i : 0),
@@ -159,34 +163,42 @@ function layout({ state, states, width, height, isMarked, say }) {
 // layoutColumns returns a column for each hop, with its label, the width of its box, and its pitch,
 // which is the width of the whole column. If the labels do not all fit, the highlighted hops are
 // labeled first, then the past hops from the newest to the oldest, and then the upcoming ones.
-function layoutColumns({ hops, at }, room, isMarked, say) {
+// The inset is the distance from the middle of the box to the end of the column. A stacked box
+// needs no room of its own, because it lies below or above the previous one.
+function layoutColumns({ hops, at }, room, stacks, isMarked, say) {
   const minPitch = 9;
-  const columns = hops.map(() => ({ pitch: minPitch }));
+  const columns = hops.map((hop, i) => {
+    const isStacked = stacks && i > 0 && hop.row !== hops[i - 1].row;
+    return { isStacked, size: minPitch, pitch: isStacked ? 0 : minPitch };
+  });
   const rank = i => {
     if (isMarked(i)) return -1;
     return i <= at ? at - i : i;
   };
-  let spare = room - hops.length * minPitch;
+  let spare = room - sum(columns.map(column => column.pitch));
 
   for (const i of range(0, hops.length).sort(ascending(rank))) {
-    const label = say(hops[i].step);
-    const pitch = widthOf(label) + 12;
-    if (pitch - minPitch > spare) break;
-    spare -= pitch - minPitch;
-    columns[i] = { label, pitch };
+    const label = hops[i].label ?? say(hops[i].step);
+    const size = widthOf(label) + 12;
+    const growth = columns[i].isStacked ? 0 : size - minPitch;
+    if (growth > spare) break;
+    spare -= growth;
+    Object.assign(columns[i], { label, size, pitch: columns[i].pitch + growth });
   }
 
   const extra = spare / hops.length;
-  return columns.map(({ label, pitch }) => ({
+  return columns.map(({ label, isStacked, size, pitch }) => ({
     label,
+    isStacked,
     pitch: pitch + extra,
-    width: pitch - 3 + extra / 2,
+    inset: (size + extra) / 2,
+    width: size - 3 + extra / 2,
   }));
 }
 
 // Row draws the name of a goroutine's row. If the request has finished without reaching that
 // goroutine, the row is hatched and has a note that says so. The note is red if the request was
-// acknowledged anyway.
+// acknowledged anyway, while a demo was holding up the sync.
 function Row({ row, state: { hops, at }, view, say }) {
   const { left, width, boxHeight } = view;
   const y = view.rowY(row);
@@ -200,7 +212,7 @@ function Row({ row, state: { hops, at }, view, say }) {
     <g class="gone">
       <rect x=${left} y=${y - boxHeight / 2} width=${width - left} height=${boxHeight} rx="5" />
       <text x=${left + 10} y=${y + 4.5} class=${classes(isFault && "strong bad")}
-        >${say("unreached")}</text
+        >${say(isFault ? "held" : "unreached")}</text
       >
     </g>
   `;
@@ -301,11 +313,17 @@ function Link({ i, state: { request, at }, view }) {
   }
 
   const startY = from.y + (direction * view.boxHeight) / 2;
-  const line = `M${from.x} ${startY}V${to.y - 4 * direction}Q${from.x} ${to.y} ${from.x + 4} ${to.y}H${tip}`;
+  let line = `M${from.x} ${startY}V${to.y - 4 * direction}Q${from.x} ${to.y} ${from.x + 4} ${to.y}H${tip}`;
+  let head = `M${tip} ${to.y}l-8 -3.6v7.2z`;
+  if (to.isStacked) {
+    const x = Math.max(from.x, tip + 8);
+    const endY = to.y - (direction * view.boxHeight) / 2;
+    line = `M${x} ${startY}V${endY}`;
+    head = `M${x} ${endY}l-3.6 ${-6 * direction}h7.2z`;
+  }
   if (i > at) return html`<path class="ahead upcoming" d=${line} />`;
 
   const grows = direction > 0 ? "down" : "up";
-  const head = `M${tip} ${to.y}l-8 -3.6v7.2z`;
   return html`
     <g ...${thing(`${request} link ${i}`, { grows, turn: view.turnOf(i) })}>
       <path class="message" d=${line} />
@@ -316,7 +334,7 @@ function Link({ i, state: { request, at }, view }) {
 
 // HopBox draws the box of hop i, which is an empty outline until the hop happens. At that moment,
 // the box slides into place from the previous hop.
-function HopBox({ i, marked, state: { request, hops, at }, view, say }) {
+function HopBox({ i, marked, marks, state: { request, hops, at }, view, say }) {
   const hop = hops[i];
   const { x, y, width, label } = view.place(i);
   const height = view.boxHeight;
@@ -343,6 +361,7 @@ function HopBox({ i, marked, state: { request, hops, at }, view, say }) {
   const route = vertical(previous.x, previous.y, y);
   const motion = happened && thing(`${request} hop ${i}`, { from: route, turn: view.turnOf(i) });
   const note = happened && hop.step === "appended" && view.wide && say("carries");
+  const contents = marked && marks.includes("contents") && say("contents");
 
   return html`
     <g
@@ -356,6 +375,8 @@ function HopBox({ i, marked, state: { request, hops, at }, view, say }) {
       ${isBroken && html`<${Cross} x=${width / 2 - 2} y=${-height / 2} />`}
       ${value && html`<text y=${valueY} class=${valueLook}>${value}</text>`}
       ${note && html`<text x=${width / 2 + 10} y="4.5" class="soft clear row-list">${note}</text>`}
+      ${contents &&
+      html`<text x=${width / 2} y=${height / 2 + 17} class="end strong clear">${contents}</text>`}
     </g>
   `;
 }
