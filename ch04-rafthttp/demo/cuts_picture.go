@@ -12,8 +12,8 @@ import (
 
 // cuttable are the channels from S1 to S2, with their requests.
 var cuttable = []struct{ channel, path string }{
-	{"stream msgapp", "/raft/stream/msgapp/2"},
-	{"stream message", "/raft/stream/message/2"},
+	{"msgapp stream", "/raft/stream/msgapp/2"},
+	{"message stream", "/raft/stream/message/2"},
 	{"pipeline", "/raft"},
 	{"snapshot", "/raft/snapshot"},
 }

@@ -89,7 +89,7 @@ var channelsCaptions = captions{
 		EN: "%d appends have arrived, using %d new HTTP requests.",
 		ZH: "%d個追加訊息送達，用了%d個HTTP請求。",
 	},
-	"stream msgapp": {
+	"msgapp stream": {
 		EN: "%d appends have arrived, using %d new HTTP requests.",
 		ZH: "%d個追加訊息送達，用了%d個HTTP請求。",
 	},
@@ -431,11 +431,13 @@ var labels = map[string]lang.Text{
 	"cut":        {EN: "Cut", ZH: "切斷"},
 	"restore":    {EN: "Restore", ZH: "恢復"},
 	"idle":       {EN: "idle", ZH: "空閒"},
-	"post":       {EN: "one POST per message", ZH: "每個訊息一個POST"},
 	"refused":    {EN: "refused", ZH: "被拒絕"},
 	"removed":    {EN: "ErrorC: removed", ZH: "ErrorC：已被移除"},
 	"uninformed": {EN: "knows nothing", ZH: "毫不知情"},
 	"blocked":    {EN: "waits for a leader", ZH: "等待Leader"},
+
+	"post pipeline": {EN: "one POST per message", ZH: "每條訊息一次POST"},
+	"post snapshot": {EN: "one POST per snapshot", ZH: "每個快照一次POST"},
 
 	// The views "stall", "burst" and "repair" use these labels.
 	"leader":        {EN: "leader", ZH: "Leader"},

@@ -52,8 +52,8 @@ const (
 // These constants name the ways in which a message can be sent. They are passed to Transport.Trace and
 // returned by Transport.Channel.
 const (
-	ChannelMsgApp   = "stream msgapp"
-	ChannelMessage  = "stream message"
+	ChannelMsgApp   = "msgapp stream"
+	ChannelMessage  = "message stream"
 	ChannelPipeline = "pipeline"
 	ChannelSnapshot = "snapshot"
 	ChannelNone     = "dropped"

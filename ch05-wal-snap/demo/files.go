@@ -58,7 +58,7 @@ func playFiles(story lang.Story) error {
 		if err == nil {
 			output, sentence = story, isForgotten
 		}
-		output.Show("%-9s %s", name+":", found)
+		output.Show("without %-9s %s", name+":", found)
 
 		silentLoss := err == nil && found != whole
 		story.Draw("deleted "+name, left.gives("", found, silentLoss), sentence.With(name))

@@ -21,6 +21,7 @@ var paneWords = map[string]lang.Text{
 	"waiting":    {EN: "waiting…", ZH: "等待中…"},
 	"unknown":    {EN: "no response", ZH: "沒有回覆"},
 	"refused":    {EN: "refused", ZH: "被拒絕"},
+	"notFound":   {EN: "not found", ZH: "沒有這個鍵"},
 	"state":      {EN: "applied", ZH: "狀態機"},
 	"votes":      {EN: "It takes {} of {} votes", ZH: "當選需要{}票（共{}票）"},
 	"preVotes":   {EN: "It takes {} of {} pre-votes", ZH: "預投票需要{}票（共{}票）"},

@@ -110,16 +110,16 @@ func TestTheMapHidesTheHistory(t *testing.T) {
 	assert.NotContains(t, eval[string](b, `$(".stage").textContent`), "size=M")
 }
 
-// The picture shows the channels between two members. If the reader cuts "stream msgapp", an append falls back to
-// "stream message". Once the channel is restored, a message must arrive on it again.
+// The picture shows the channels between two members. If the reader cuts "msgapp stream", an append falls back to
+// "message stream". Once the channel is restored, a message must arrive on it again.
 func TestAChannelIsCutAndRestored(t *testing.T) {
 	b := newTab(t, pages)
 	b.open("/en/ch04-rafthttp/book/en/4.2.2-channels.md")
 	b.waitSentence("each arrived on a different channel")
-	b.click(`[aria-label="Cut stream msgapp"] text`)
-	b.waitSentence("The append takes [stream message]")
-	b.click(`[aria-label="Restore stream msgapp"] text`)
-	b.waitFor(`$('[data-channel="stream msgapp"] [data-fate=arrived]')`)
+	b.click(`[aria-label="Cut msgapp stream"] text`)
+	b.waitSentence("The append takes [message stream]")
+	b.click(`[aria-label="Restore msgapp stream"] text`)
+	b.waitFor(`$('[data-channel="msgapp stream"] [data-fate=arrived]')`)
 }
 
 // The key p hides the text and enlarges the picture, and PageDown then moves to the next demo that the text

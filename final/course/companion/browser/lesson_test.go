@@ -108,6 +108,13 @@ func TestTheWheelScrollsTheTextFromOverThePicture(t *testing.T) {
 	b.waitFor(`$("article").scrollTop >= 300`)
 }
 
+// If a section begins without a picture, the pane must keep the last one, and not start the section's first demo.
+func TestASectionThatBeginsWithoutAPicture(t *testing.T) {
+	b := newTab(t, pages)
+	b.open("/en/ch04-rafthttp/README.md#is-the-link-dead-or-only-quiet")
+	b.waitSentence("S2 missed three entries")
+}
+
 // Next to a passage without a picture, the last picture is dimmed on a laptop, and folded away on a phone. Neither
 // may move the text.
 func TestAPassageWithoutAPicture(t *testing.T) {

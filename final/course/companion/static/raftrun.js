@@ -194,7 +194,8 @@ export function requestsAt(run, step, say) {
   const { requests = [] } = run.steps[step];
   return requests.map(request => {
     const before = run.steps[step - 1]?.requests?.find(({ id }) => id === request.id);
-    const result = request.response ?? say(request.outcome) ?? "";
+    const response = request.response === "-" ? say("notFound") : request.response;
+    const result = response ?? say(request.outcome) ?? "";
     return { ...request, result, isNew: !before, isNews: before?.outcome !== request.outcome };
   });
 }

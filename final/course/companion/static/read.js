@@ -115,15 +115,17 @@ function handleScroll() {
 
 // announceCue tells player.js how far the reader has come, by sending the event "cue" with two
 // fields. The field "reached" is the last cue whose paragraph starts at or above the reading line.
-// The field "ahead" is the current section's first cue, if the reader has yet to get to it.
+// The field "ahead" is the current section's first cue, if the reader has yet to get to it. It is
+// not set next to a passage without a picture, so that the last picture stays.
 function announceCue(readingLine) {
   const isReached = mark => topOf(mark.previousElementSibling) <= readingLine;
   const marks = $$(".cue, .no-picture", currentSection);
   const lastMark = marks.findLast(isReached) ?? marks[0];
-  main.classList.toggle("unpictured", main.matches(".lesson") && !lastMark?.matches(".cue"));
+  const isUnpictured = main.matches(".lesson") && !lastMark?.matches(".cue");
+  main.classList.toggle("unpictured", isUnpictured);
 
   const reached = cues.findLast(isReached);
-  const first = reached ? $(".cue", currentSection) : cues[0];
+  const first = reached ? !isUnpictured && $(".cue", currentSection) : cues[0];
   const ahead = cues.indexOf(first) > cues.indexOf(reached) ? first : undefined;
   if (reached === announced.reached && ahead === announced.ahead) return;
 

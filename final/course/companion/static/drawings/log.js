@@ -5,7 +5,8 @@
 // record changes the log that is being read. If a whole sector is missing, it shows the sectors.
 //
 // A mark names what to highlight. It is the offset of a record, optionally followed by one of its
-// fields, as in "64 checksum". The mark "torn" highlights the conditions for a torn write.
+// fields, as in "64 checksum". For an intact file, such a mark shows the record's fields without
+// their bytes. The mark "torn" highlights the conditions for a torn write.
 //
 // The lesson hides some parts until it has explained them, by CSS classes such as "framing".
 
@@ -54,7 +55,7 @@ const maxDrawnBytes = 64; // A longer record is shortened, and drawn with a brea
 const maxListedBytes = 32; // Of a longer record, the bytes in the middle are not listed.
 const zerosDrawn = 28; // The number of bytes to draw after the last record, except on a phone.
 const sectorBytes = 512;
-const headerRecords = 3; // Every log begins with these. A phone omits them, unless a bit flips.
+const headerRecords = 3; // Every log begins with these. A phone usually omits them.
 
 // lanes lists the places that hold a record during WAL.Save, from top to bottom. The field "note"
 // says where the data is, and "next" is the system call that moves the data to the lane below.
@@ -86,10 +87,10 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
   const [clicked, setClicked] = useState();
   if (state.damage === "sector") return html`<${Sectors} ...${{ state, width, height, say }} />`;
 
-  const view = layout(state, frames, width, height);
-  const { records } = view;
-
   const [markedOffset, markedField] = mark ? mark.split(" ") : [];
+  const view = layout(state, frames, width, height, markedField);
+  const { records, isIntact } = view;
+
   const marked = records.find(record => record.at === Number(markedOffset));
   const pressed = records.find(record => clicked?.step === step && record.at === clicked.at);
 
@@ -98,9 +99,8 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
   if (state.damage) chosen = records.findLast(record => record.at <= (state.at ?? 0));
 
   // A phone has room for the bytes only in place of something else.
-  const isIntact = !view.isSaving && !state.damage;
   const isAboutBytes = view.isSaving ? Boolean(markedField || pressed) : mark !== "torn";
-  const showsBytes = !isIntact && (view.wide || isAboutBytes);
+  const showsBytes = isIntact ? Boolean(markedField) : view.wide || isAboutBytes;
   const showsRestarts = view.wide || !view.isSaving || !showsBytes;
 
   function drawRecord(record) {
@@ -119,7 +119,7 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
     ${markedField === "checksum" && html`<${Chain} last=${chosen} view=${view} />`}
     ${records.map(drawRecord)}
     ${showsBytes && html`<${Bytes} record=${chosen} ...${{ mark, markedField }} ...${shared} />`}
-    ${isIntact && html`<${Replay} ...${shared} />`}
+    ${!showsBytes && isIntact && html`<${Replay} ...${shared} />`}
     ${state.damage && html`<${Diagnosis} isMarked=${mark === "torn"} ...${shared} />`}
     ${showsRestarts && html`<${Restarts} ...${shared} />`}
     <${Damage} ...${{ frames, step, go }} ...${shared} />
@@ -137,14 +137,16 @@ function drawnBytes(records, offset) {
   return sum(counts.filter(count => count > 0));
 }
 
-function layout(state, frames, width, height) {
+function layout(state, frames, width, height, markedField) {
   const wide = width >= 640 && height >= 350;
   const isSaving = "written" in state;
+  const isIntact = !isSaving && !state.damage;
   const phoneLeft = isSaving ? 60 : 0;
   const left = wide ? 116 : phoneLeft;
 
   // All frames share the scale at which the longest file fits.
-  const visible = (all = []) => (wide || state.damage === "flip" ? all : all.slice(headerRecords));
+  const showsHeader = wide || state.damage === "flip" || (isIntact && markedField);
+  const visible = (all = []) => (showsHeader ? all : all.slice(headerRecords));
   const records = visible(state.records ?? frames[0].state.records);
   const lengths = frames.map(frame => drawnBytes(visible(frame.state.records), Infinity));
   const byteWidth = (width - left) / (Math.max(...lengths) + (isSaving || !wide ? 2 : zerosDrawn));
@@ -169,6 +171,7 @@ function layout(state, frames, width, height) {
   return {
     wide,
     isSaving,
+    isIntact,
     width,
     left,
     top,
@@ -218,6 +221,8 @@ function Chain({ last, view }) {
 // calls that move a record from one lane to the next.
 function SaveLanes({ view, say }) {
   const { wide, left, recordHeight } = view;
+  const hasRoom = wide || view.x(Infinity) < view.width - 110;
+  const notePlace = wide ? { x: 0, dy: 14 } : { x: view.width - 104, dy: 5 };
 
   return lanes.map(({ name, note, next }, i) => {
     const y = view.laneY(i);
@@ -228,7 +233,8 @@ function SaveLanes({ view, say }) {
       <g class="lane-${name}">
         <rect class="thin" ...${band} rx="7" />
         <${Part} y=${middle + (wide ? -4 : 5)} name=${say(name)} />
-        ${wide && html`<text y=${middle + 14} class="faint lane-note">${say(note)}</text>`}
+        ${hasRoom &&
+        html`<text y=${middle} ...${notePlace} class="faint lane-note">${say(note)}</text>`}
         ${next &&
         html`<text x=${0.55 * view.width} y=${nextY} class="mono soft ${next}">↓ ${next}</text>`}
         ${next &&
@@ -289,7 +295,9 @@ function Replay({ view, say }) {
     <text x=${view.left} y=${rowY(row) + 4} class="axis clear">${say("index", row + 1)}</text>
   `;
   return html`
-    ${view.wide && html`<${Part} y=${rowY(0) - 4} name=${say("replay")} note=${say("so far")} />`}
+    ${view.wide
+      ? html`<${Part} y=${rowY(0) - 4} name=${say("replay")} note=${say("so far")} />`
+      : html`<text y=${view.bottom + 19} class="strong">${say("replay")} ${say("so far")}</text>`}
     ${view.wide && range(0, rowCount).map(drawRow)} ${records.map(drawColumn)}
   `;
 }
@@ -307,7 +315,14 @@ function FileRow({ view, say }) {
       <text x=${sectorX - 12} y=${top - 9} class="end strong">${say("sector")}</text>
     `}
     ${wide && html`<${Part} y=${top + 16} name="0-0.wal" note=${say("file")} />`}
-    <${Tile} look="gone framing" text=${wide && say("zeros")} rx="4" drop=${5} ...${zeros} />
+    ${!wide && view.isIntact && html`<${Part} y=${top - 10} name=${say("file")} />`}
+    <${Tile}
+      look="gone framing"
+      text=${zeros.width > 50 && say("zeros")}
+      rx="4"
+      drop=${5}
+      ...${zeros}
+    />
   `;
 }
 
@@ -478,9 +493,10 @@ function Bytes({ record, mark, markedField, state, view, say }) {
     const fits = widthOf(label) < box.width + 12;
     const isChained = view.wide && name === "checksum" && record.text !== "crc";
     const x = box.x + box.width / 2;
+    const y = box.y + (view.isIntact ? height / 2 + 5 : height + 15);
     return html`
       <rect class=${name === markedField ? "marked" : "record"} ...${box} />
-      <text x=${x} y=${box.y + height + 15} class="mid soft">${fits && label}</text>
+      <text x=${x} y=${y} class="mid soft">${fits && label}</text>
       ${isChained &&
       html`<text x=${x} y=${height + 31} class="mid axis chain">${say("chain")}</text>`}
     `;
@@ -501,7 +517,7 @@ function Bytes({ record, mark, markedField, state, view, say }) {
       ${damaged && !mark && html`<rect class="marked" ...${damaged} />`}
       ${damaged &&
       html`<rect class="broken" ...${damaged} ...${thing("damage", { grows: "right" })} />`}
-      ${current.map(drawByte)}
+      ${!view.isIntact && current.map(drawByte)}
       ${damaged && view.wide && html`<${OriginalBytes} ...${{ saved, changed, pitch, say }} />`}
     </g>
   `;
@@ -599,7 +615,8 @@ function Restarts({ state, view, say }) {
   }
 
   const { restart, allocated } = state;
-  const label = allocated ? say("allocated", allocated) : say(restart.verdict, state.read);
+  const verdict = restart.lost && !wide ? "starts" : restart.verdict; // Leave room for the loss.
+  const label = allocated ? say("allocated", allocated) : say(verdict, state.read);
   return html`
     <g class="restart-result">
       ${heading}
@@ -619,13 +636,10 @@ function RestartLine({ x, y, label, indent, restart, view, say }) {
     `;
   }
 
-  // After a loss, the entries that are in the file but were not recovered follow in red.
   const saved = view.records.filter(holdsEntries);
-  const missing = lost ? saved.map(({ text }) => text).filter(text => !entries.includes(text)) : [];
-  const texts = [...entries, ...missing];
-  const widths = texts.map(text => widthOf(text) + (view.wide ? 20 : 12));
+  const widths = entries.map(text => widthOf(text) + (view.wide ? 20 : 12));
   const lineY = indent ? 0 : 22;
-  const end = indent + sum(widths) + 6;
+  const end = indent + (sum(widths) || widthOf(say("nothing"))) + 6;
 
   function drawEntry(text, i) {
     const place = {
@@ -633,22 +647,23 @@ function RestartLine({ x, y, label, indent, restart, view, say }) {
       y: lineY,
       width: widths[i] - 5,
     };
-    if (missing.includes(text)) return html`<${Entry} look="missing" text=${text} ...${place} />`;
-
     const source = saved.find(record => record.text === text) ?? saved.at(-1);
     const motion = thing(`found ${y} ${text}`, { from: "record " + source.at, turn: saved.length });
     return html`<${Entry} look="disk" ...${{ text, motion }} ...${place} />`;
   }
 
-  const hasRoom = x + end + 14 + widthOf(say("lost")) < view.width;
+  // If there is room, a loss names the entries that are in the file but were not recovered.
+  const missing = saved.map(({ text }) => text).filter(text => !entries.includes(text));
+  const fullLoss = [say("lost"), ...missing].join(" ");
+  const loss = x + end + widthOf(fullLoss) < view.width ? fullLoss : say("lost");
   return html`
     <g transform="translate(${x} ${y})" data-verdict=${verdict}>
       <text y="4" class=${hardState ? "" : "strong"}>${label}</text>
-      ${texts.map(drawEntry)}
-      ${texts.length === 0 &&
+      ${entries.map(drawEntry)}
+      ${entries.length === 0 &&
       html`<text x=${indent} y=${lineY + 4} class="faint">${say("nothing")}</text>`}
       ${lost
-        ? html`<text x=${end} y=${lineY + 4} class="strong bad">✕ ${hasRoom && say("lost")}</text>`
+        ? html`<text x=${end} y=${lineY + 4} class="strong bad">✕ ${loss}</text>`
         : html`<text x=${indent + 124} y=${lineY + 4} class="soft">${hardState}</text>`}
     </g>
   `;

@@ -36,12 +36,14 @@ function layoutBurst({ history, width, height, wide }, row) {
 }
 
 // BurstRow draws an arrow for each message, and another for its HTTP response if it gets one. The
-// second-to-last column stands for all the messages that do not fit.
+// second-to-last column stands for all the messages that do not fit. A stream does not wait for
+// responses, so it sends several messages in each column.
 function BurstRow({ burst, view, state, width, wide, isMarked, say }) {
   const { left, columns, pitch, titleY, senderY, receiverY } = view;
   const [{ channel, count, entry, term }] = burst.messages;
   const requests = burst.details;
   const middle = (senderY + receiverY) / 2;
+  const perColumn = requests > 0 ? 1 : 4;
 
   function drawColumn(i) {
     const x = left + i * pitch;
@@ -50,10 +52,14 @@ function BurstRow({ burst, view, state, width, wide, isMarked, say }) {
     if (i === columns - 2)
       return html`<${Label} x=${end.x} y=${middle} look="mid headline" text="…" />`;
 
-    const index = entry + (i === columns - 1 ? count - 1 : i);
+    const isLast = i === columns - 1;
+    const index = entry + (isLast ? count - 1 : i * perColumn);
     const route = [start, point(end.x, receiverY + 14)];
     return html`
-      <${Arrow} points=${[start, end]} look=${hue(term)} />
+      ${range(0, isLast ? 1 : perColumn).map(n => {
+        const shift = `translate(${(n * pitch) / perColumn})`;
+        return html`<${Arrow} points=${[start, end]} look=${hue(term)} transform=${shift} />`;
+      })}
       ${requests > 0 &&
       html`
         <${Arrow} points=${[end, point(x + pitch - 4, senderY)]} reply />

@@ -11,7 +11,7 @@ import { classes, horizontal, hue, pathThrough, point, vertical } from "../../dr
 import { thing } from "../../motion.js";
 import { Call, Chip, Label, Member, Message, Pipe } from "./parts.js";
 
-const streams = ["stream msgapp", "stream message"];
+const streams = ["msgapp stream", "message stream"];
 
 export function Layers(props) {
   const { state, messages } = props;
@@ -33,8 +33,8 @@ function layout({ state, width, height, wide }) {
   const right = { x: rightX, center: width - sideWidth / 2, outer: width - inset, inner: rightX };
   const [sender, receiver] = state.from.id < state.to.id ? [left, right] : [right, left];
   const channelY = {
-    "stream msgapp": height * 0.66,
-    "stream message": height * 0.79,
+    "msgapp stream": height * 0.66,
+    "message stream": height * 0.79,
     pipeline: height * 0.92,
   };
 
@@ -139,7 +139,7 @@ function Network({ state, view, width, wide, isMarked, say }) {
 
   function drawChannel([name, y]) {
     const closed = !streams.includes(name) || !state.open.includes(name);
-    const text = wide ? name : name.replace("stream ", "");
+    const text = wide ? name : name.replace(" stream", "");
     const motion = !closed && thing(name, { grows: "right", turn: 1 });
     return html`
       <g ...${motion}>

@@ -12,19 +12,19 @@ import { Call, Chip, Label, Member, Message, Pipe } from "./parts.js";
 
 const channels = [
   {
-    name: "stream msgapp",
+    name: "msgapp stream",
     sender: "msgAppV2Writer",
     receiver: "msgAppV2Reader",
     slots: 16,
     isStream: true,
   },
-  { name: "stream message", sender: "writer", receiver: "msgAppReader", slots: 16, isStream: true },
+  { name: "message stream", sender: "writer", receiver: "msgAppReader", slots: 16, isStream: true },
   { name: "pipeline", sender: "pipeline", receiver: "pipelineHandler", slots: 6 },
   { name: "snapshot", sender: "snapSender", receiver: "snapshotHandler", slots: 0 },
 ];
 
 export function Routes(props) {
-  const { state, messages, width, height, wide } = props;
+  const { state, messages, width, height } = props;
   const view = layout(props);
   const dropped = messages.find(message => message.channel === "dropped");
   const rows = channels.map((channel, i) => ({ ...props, view, channel, y: view.rowY(i) }));
@@ -40,25 +40,25 @@ export function Routes(props) {
     />
     ${rows.map(Channel)} ${rows.map(Traffic)} ${state.details && rows.map(Switch)}
     ${dropped && html`<${Dropped} ...${props} view=${view} message=${dropped} />`}
-    <${Chip} route=${[view.source]} text=${wide ? "raft" : ""} look="committed t0" />
-    ${wide && html`<${Report} ...${props} view=${view} />`}
+    <${Chip} route=${[view.source]} text="raft" look="committed t0" />
+    <${Report} ...${props} view=${view} />
   `;
 }
 
 function layout({ width, height, wide }) {
   const top = 30;
-  const pitch = (height - top - (wide ? 62 : 30)) / channels.length;
-  const wire = { left: width * (wide ? 0.44 : 0.36), right: width * (wide ? 0.78 : 0.74) };
+  const pitch = (height - top - (wide ? 62 : 50)) / channels.length;
+  const wire = { left: width * (wide ? 0.44 : 0.4), right: width * (wide ? 0.78 : 0.74) };
   return {
     pitch,
     wire,
     wireX: (wire.left + wire.right) / 2,
     receiverX: (wire.right + width) / 2,
-    source: point(wide ? 32 : 12, top + 2.1 * pitch),
-    queue: { left: wide ? 124 : 40, right: wire.left - 12 },
-    forkX: wide ? 104 : 32,
+    source: point(wide ? 32 : 24, top + 2.1 * pitch),
+    queue: { left: wide ? 124 : 64, right: wire.left - 12 },
+    forkX: wide ? 104 : 50,
     rowY: i => top + (i + 0.6) * pitch,
-    droppedY: height - (wide ? 46 : 16),
+    droppedY: height - 44,
   };
 }
 
@@ -69,7 +69,7 @@ function Channel({ state, channel, y, view, width, wide, isMarked, say }) {
   const band = { x: forkX, y: y - 0.58 * pitch, width: width - forkX - 4, height: pitch - 3 };
   const line = [source, point(forkX, y), point(isStream ? wire.left : wire.right, y)];
   const motion = !closed && thing(name, { grows: "right" });
-  const note = closed ? say("closed") : say(isStream ? "endless" : "post");
+  const note = closed ? say("closed") : say(isStream ? "endless" : `post ${name}`);
 
   return html`
     ${isMarked(name) && html`<rect class="marked" rx="6" ...${band} />`}
@@ -78,7 +78,7 @@ function Channel({ state, channel, y, view, width, wide, isMarked, say }) {
     ${state.cut && html`<${Cross} x=${wire.right - 14} y=${y} r=${6} />`}
     <${Label}
       x=${wireX}
-      y=${y - (wide ? 23 : 19)}
+      y=${y - (wide ? 23 : 21)}
       look=${closed ? "mid faint" : "mid strong"}
       text=${name}
     />

@@ -1,7 +1,7 @@
 // This view shows a snapshot's database streaming into a file at the receiver, and the calls to
 // raft that follow. state.details is the size that the sender has announced, in bytes.
 //
-// A mark names what to highlight: the connection "snapshot" or "stream message", or "calls N" for
+// A mark names what to highlight: the connection "snapshot" or "message stream", or "calls N" for
 // the call on member N.
 
 import { html } from "../../vendor/preact-htm.js";
@@ -29,14 +29,14 @@ export function Transfer(props) {
       <${Pipe}
         ...${wire}
         y=${streamY}
-        closed=${!state.open.includes("stream message")}
-        marked=${isMarked("stream message")}
+        closed=${!state.open.includes("message stream")}
+        marked=${isMarked("message stream")}
       />
       <${Label}
         x=${x}
         y=${streamY - 18}
         look="mid soft"
-        text=${wide ? "stream message" : "stream"}
+        text=${wide ? "message stream" : "stream"}
       />
       ${heartbeat &&
       html`
