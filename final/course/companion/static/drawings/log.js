@@ -481,7 +481,8 @@ function Bytes({ record, mark, markedField, state, view, say }) {
   // A label omits the field's value if the damage has changed it, or if there is no room.
   function labelOf(name, { from, to, value }) {
     const isDamaged = changed.some(i => i >= from && i < to);
-    if (isDamaged || (name === "checksum" && to - from < 4)) return say(name, " ").trim();
+    if (isDamaged || (name === "checksum" && (to - from) * pitch < 120))
+      return say(name, " ").trim();
     if (name === "data" && record.data) return record.data;
     return say(name, value);
   }

@@ -48,7 +48,7 @@ export function Routes(props) {
 function layout({ width, height, wide }) {
   const top = 30;
   const pitch = (height - top - (wide ? 62 : 50)) / channels.length;
-  const wire = { left: width * (wide ? 0.44 : 0.4), right: width * (wide ? 0.78 : 0.74) };
+  const wire = { left: width * (wide ? 0.44 : 0.36), right: width * (wide ? 0.78 : 0.74) };
   return {
     pitch,
     wire,

@@ -56,7 +56,7 @@ export function Stall(props) {
     ${range(0, sent).map(drawHeartbeat)}
     <${Label}
       x=${view.x(0)}
-      y=${view.heldY + 24}
+      y=${view.heldY + (hasArrived ? 0 : 24)}
       look="strong clear"
       text=${hasArrived ? say("late", receivedBy(stalled)) : held > 0 && say("held", held)}
     />
