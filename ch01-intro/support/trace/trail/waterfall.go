@@ -131,7 +131,7 @@ func (w Waterfall) draw(story lang.Story, name string, sentence lang.Text) {
 		"waits":    {EN: "blocks on its channel", ZH: "阻塞在自己的channel上"},
 		"list":     {EN: "Wait list", ZH: "等待列表"},
 		"database": {EN: "Database", ZH: "資料庫"},
-		"pending":  {EN: "not committed yet", ZH: "尚未提交"},
+		"pending":  {EN: "not in the file yet", ZH: "尚未寫入檔案"},
 		"carries":  {EN: "carries " + requestID, ZH: "帶著" + requestID},
 		"round":    {EN: "waits for a round", ZH: "等待這一輪"},
 		"now":      {EN: "Now", ZH: "現在"},

@@ -90,14 +90,13 @@ export function Glow({ glow, x, y, width, height, rx = 5 }) {
 }
 
 // Box draws a text in a box that is centered on x, y. The optional prop "motion" animates the box,
-// and holds the result of thing() in motion.js. The optional prop "textPart" is a CSS class by
-// which a lesson can hide the text.
+// and holds the result of thing() in motion.js.
 export function Box(props) {
-  const { x, y, text, look = "value", rx = 5, glow, motion, textPart } = props;
+  const { x, y, text, look = "value", rx = 5, glow, motion } = props;
   const lines = text.split("\n");
   const lineY = i => y + 4.5 + (i - (lines.length - 1) / 2) * (lineHeight + 1);
   const isBad = glow === "harmed" && !look.includes("committed");
-  const textLook = classes("mid", textPart, isBad && "bad strong");
+  const textLook = classes("mid", isBad && "bad strong");
 
   return html`
     <g ...${motion}>
@@ -260,7 +259,8 @@ export function layoutLog(entries, lastIndex, y, view) {
 }
 
 // Log draws the boxes from layoutLog. The mark "entry" highlights the current entry, and the mark
-// "log" highlights all of them.
+// "log" highlights all of them. If a box has a "part", a lesson can hide that CSS class, which
+// leaves a blank, neutral box. It can also hide the labels of the terms ("entry-term").
 export function Log({ boxes, current, view }) {
   function drawEntry(box, i) {
     const rect = rectOf(box);
@@ -274,9 +274,10 @@ export function Log({ boxes, current, view }) {
 
     return html`
       <g ...${motion}>
-        <${Box} ...${box} text=${box.label} glow=${glow} look=${look} />
+        ${box.part && html`<${Box} ...${box} text="" />`}
+        <g class=${box.part}><${Box} ...${box} text=${box.label} glow=${glow} look=${look} /></g>
         <text x=${rect.x + 1} y=${rect.y - 7} class="axis"
-          >#${box.index}${showsTerm && ` t${box.term}`}</text
+          >#${box.index}<tspan class="entry-term">${showsTerm && ` t${box.term}`}</tspan></text
         >
       </g>
     `;

@@ -62,19 +62,20 @@ function layout(props) {
   return { ...stage, log, band, pitch, after, values, reads: [...reads.values()] };
 }
 
-// Entry draws a put as a wide box, and any other entry as a thin one. If the mark is "ready", the
-// last entry is wide and highlighted, to show where the member becomes ready.
+// Entry draws a put as a wide box, and any other entry as a thin, neutral one. If the mark is
+// "ready", the last entry is wide and highlighted, to show where the member becomes ready.
 function Entry({ entry, state, view }) {
   const glow = entry === state.entries.at(-1) && view.glow("ready");
-  const box = { ...view.log, x: view.after(entry.index - 0.5), width: 8, text: "" };
+  const box = { ...view.log, x: view.after(entry.index - 0.5), width: 8, text: "", look: "value" };
   if (entry.target === "v3" || glow) {
+    box.look = `committed ${hue(entry.term)}`;
     box.width = view.pitch - (view.wide ? 10 : 2);
     box.text = view.wide ? entry.label : (entry.label.split("\n")[1] ?? "");
   }
 
   return html`
     <g ...${thing(`entry ${entry.index}`, { grows: "right" })}>
-      <${Box} ...${box} look="committed ${hue(entry.term)}" glow=${glow} />
+      <${Box} ...${box} glow=${glow} />
       <text x=${box.x} y=${topOf(box).y - 8} class="mid axis">#${entry.index}</text>
     </g>
   `;

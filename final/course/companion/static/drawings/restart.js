@@ -105,7 +105,7 @@ function layout(props) {
   const shorten = entry => ({ ...entry, label: { v2: "v2", v3: "put" }[entry.target] ?? "" });
   const entries = last.entries
     .map((entry, i) => state.entries[i] ?? entry)
-    .map(entry => ({ ...entry, isMuted: isMuted(entry), textPart: partOf(entry.target) }));
+    .map(entry => ({ ...entry, isMuted: isMuted(entry), part: partOf(entry.target) }));
   const boxes = stage.wide
     ? layoutLog(entries, state.entries.length, logY, stage)
     : layoutLog(entries.map(shorten), state.entries.length, logY, stage).map(box => ({
@@ -155,7 +155,7 @@ function Panel({ y, height, name, look, view: { left, right } }) {
 // the entry was skipped because the database already had it, the curve stops short at a bar.
 function Effect({ box, state, view }) {
   const target = view.targets[box.target];
-  const link = { name: box.index, look: `message ${hue(box.term)} ${box.textPart}` };
+  const link = { name: box.index, look: `message ${hue(box.term)} ${box.part}` };
   if (target.y < box.y)
     return html`<${Link} ...${link} from=${topOf(box)} to=${bottomOf(target)} />`;
 

@@ -1,5 +1,5 @@
 // This drawing shows what requests wait for, on an axis of milliseconds. Each request has a lane,
-// with a bar for its wait and a box for its response. The lanes below show either the syncs of all
+// with a bar for its wait that ends in its response. The lanes below show either the syncs of all
 // members, or the rounds of ReadIndex between a follower and the leader, m1.
 //
 // A lesson highlights the responses of requests by naming their lanes, as in "read A, read B".
@@ -32,9 +32,11 @@ export function Drawing(props) {
 
   function drawRequest(bar) {
     const isStale = state.isStale && bar === requests.at(-1);
-    const response = boxAt(x(bar.to) + 28, y(bar.lane), bar.text);
+    const wait = boxOf(bar);
+    const width = Math.min(wait.width, 40);
+    const response = { ...wait, x: x(bar.to) - width / 2, width };
     return html`
-      <${Box} ...${boxOf(bar)} text="" />
+      <${Box} ...${wait} text="" />
       <${Box} ...${response} glow=${isStale ? "harmed" : glow(bar.lane)} />
     `;
   }
@@ -89,7 +91,7 @@ function layout(props) {
   const lanes = requests.map(bar => bar.lane).concat(hasRounds ? ["round", "m1"] : members);
   const end = hasRounds ? rounds.at(-1).to : 20;
   const pitch = (height - 30) / lanes.length;
-  const x = millis => 104 + (millis / end) * (width - 160);
+  const x = millis => 104 + (millis / end) * (width - 128);
   const y = lane => (lanes.indexOf(lane) + 0.5) * pitch;
 
   const boxOf = ({ lane, text, from, to }) => ({
