@@ -17,7 +17,7 @@ var (
 
 	timeoutReply = lang.Text{EN: "timed out", ZH: "逾時"}
 	refusedReply = lang.Text{EN: "refused", ZH: "被拒絕"}
-	receiptReply = lang.Text{EN: "refused, found %s", ZH: "被拒絕 讀到%s"}
+	receiptReply = lang.Text{EN: "refused, found %s", ZH: "被拒絕，但讀到了%s"}
 
 	timesOut      = lang.Text{EN: "A's write takes effect, but A gets only a timeout.", ZH: "A的寫入生效了，A卻只等到逾時。"}
 	replacesValue = lang.Text{EN: "B has read a=1, and replaces it with a=2.", ZH: "B讀到a=1之後，把它改成a=2。"}

@@ -110,7 +110,7 @@ function incidents(say) {
     spread: { disks: [bad, bad, good], leader: 0, wrong: [0, 1], copy: [0, 1] },
     cured: { disks: thrice(good), leader: 1, marked: [0], copy: [1, 0] },
     certified: {
-      disks: thrice("TLS"),
+      disks: thrice(say("cert")),
       leader: 0,
       marked: [0],
       callers: [say("forShop")],
