@@ -274,6 +274,7 @@ var watchWords = map[string]lang.Text{
 		EN: "compacted: the events are gone, current values stay",
 		ZH: "已壓縮：事件不在了，鍵目前的值還在",
 	},
+	"values stay": {EN: "current values stay", ZH: "鍵目前的值還在"},
 	"synced":      {EN: "served by writes", ZH: "由寫入通知"},
 	"unsynced":    {EN: "by the sync loop", ZH: "由後台迴圈補上"},
 	"victim":      {EN: "waits for room", ZH: "等待空間"},
