@@ -43,7 +43,10 @@ var faults = map[string]fault{
 // CanPlay reports whether this machine can cause the incident. The slow disk of "sluggish" needs Linux, strace 5.3
 // or later, and the permission to trace a child process. The other incidents need nothing special.
 func CanPlay(story *incident.Incident) bool {
-	return story.Name != "sluggish" || exec.Command("strace", "-f", "--seccomp-bpf", "--trace=none", "true").Run() == nil
+	if story.Name != "sluggish" {
+		return true
+	}
+	return exec.Command("strace", "-f", "--seccomp-bpf", "--trace=none", "true").Run() == nil
 }
 
 // destroy kills members and empties their disks.
