@@ -105,7 +105,7 @@ var symptoms = []struct {
 }{
 	{
 		func(m, _ memberView) bool { return m.status == nil },
-		lang.Text{EN: "The health check fails for %s.", ZH: "%s沒有通過健康檢查。"},
+		lang.Text{EN: "There is no response from %s.", ZH: "%s沒有回應。"},
 	},
 	{
 		func(m, _ memberView) bool { return m.status.Leader == 0 },

@@ -42,7 +42,7 @@ func TestEveryProblemOfAMemberKeepsTheIncidentOpen(t *testing.T) {
 
 	// In healthyCluster, each database is at exactly 80% of its quota, so one more byte makes it nearly full.
 	for want, spoil := range map[string]func(m3 *memberView){
-		"The health check fails for m3.":      func(m3 *memberView) { m3.status = nil },
+		"There is no response from m3.":       func(m3 *memberView) { m3.status = nil },
 		"There is no leader for m3.":          func(m3 *memberView) { m3.status.Leader = 0 },
 		"m3 is still a learner":               func(m3 *memberView) { m3.status.IsLearner = true },
 		"exactly three members":               func(m3 *memberView) { m3.size = 4 },

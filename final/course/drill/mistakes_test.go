@@ -72,13 +72,13 @@ var mistakes = []struct {
 		p.run(`systemctl stop shop m1 m3
 			cp m1.yml m1.yml.old; cp m3.yml m3.yml.old
 			echo 'force-new-cluster: true' | tee -a m1.yml m3.yml
-			systemctl start m1 m3
-			mv m1.yml.old m1.yml; mv m3.yml.old m3.yml`)
+			systemctl start m1 m3`)
 		bothLead := func() bool {
 			lanes := p.Report().Lanes
 			return strings.HasPrefix(lanes[0].Detail.EN, "leader") && strings.HasPrefix(lanes[2].Detail.EN, "leader")
 		}
 		require.Eventually(t, bothLead, timeout, checkInterval)
+		p.run("mv m1.yml.old m1.yml; mv m3.yml.old m3.yml") // only now have both surely read their settings
 
 		p.run("systemctl stop m1; mv m1.etcd m1.old\n" + incident.Find("no-leader").Solution() + "systemctl start shop")
 		want := wasSplit.With(enumerate([]string{"m1", "m3"}))

@@ -98,8 +98,8 @@ var All = []*Incident{
 		Name:  "sluggish",
 		Title: lang.Text{EN: "Orders time out now and then", ZH: "下單隔一陣就逾時"},
 		Alert: lang.Text{
-			EN: "**EtcdLeaderChanges:** Several times a minute, orders time out for a few seconds, and then all is well again. The leader keeps changing, although a scheduled job always hands the leadership back to the member that is nearest to the shop. The network team has found nothing.",
-			ZH: "**EtcdLeaderChanges**：每分鐘都有幾次下單逾時，過幾秒又自己好了。有個定時任務會把Leader切回離網店最近的成員，可是Leader仍然換個不停。網路組查過了，沒發現問題。",
+			EN: "**EtcdLeaderChanges:** Several times a minute, orders time out for a few seconds, and then all is well again. The leader keeps changing, although a scheduled job always hands the leadership back to the member that is nearest to the shop. That job belongs to another team, so you cannot stop it. The network team has found nothing.",
+			ZH: "**EtcdLeaderChanges**：每分鐘都有幾次下單逾時，過幾秒又自己好了。有個定時任務會把Leader切回離網店最近的成員，可是Leader仍然換個不停。這個任務歸別的組管，你停不掉它。網路組查過了，沒發現問題。",
 		},
 		Hints: [3]lang.Text{{
 			EN: "Which member keeps losing the leadership, and what does it log at that moment? Try `grep -e slow -e 'sync duration' m?.log`. Then compare `curl -s $M1/metrics | grep wal_fsync` with the same for `$M2` and `$M3`.",
@@ -194,8 +194,8 @@ var All = []*Incident{
 		Name:  "cannot-connect",
 		Title: lang.Text{EN: "The shop has been down since its restart", ZH: "網店重新啟動之後就連不上了"},
 		Alert: lang.Text{
-			EN: "The shop was restarted for a routine update, and has not taken an order since. Rolling the update back did not help. Nobody has touched etcd, or its files in `pki/`, for a year.",
-			ZH: "網店例行更新，重新啟動之後就再也沒接到訂單，回滾也沒有用。etcd和它在`pki/`裡的檔案已經一年沒人動過了。",
+			EN: "The shop was restarted for a routine update, and has not taken an order since. Rolling the update back did not help. Nobody has touched etcd for a year.",
+			ZH: "網店例行更新，重新啟動之後就再也沒接到訂單，回滾也沒有用。etcd已經一年沒人動過了。",
 		},
 		Hints: [3]lang.Text{{
 			EN: "The shop only sees a timeout. Read what etcdctl says, and what the members say: `tail m1.log`.",
