@@ -445,6 +445,7 @@ var labels = map[string]lang.Text{
 	"candidate":     {EN: "candidate", ZH: "Candidate"},
 	"pre-candidate": {EN: "pre-candidate", ZH: "Pre-candidate"},
 	"term":          {EN: "term {}", ZH: "任期{}"},
+	"unsent":        {EN: "the snapshot that S2 needs", ZH: "要發給S2的快照"},
 	"held":          {EN: "{} heartbeats wait behind the snapshot", ZH: "{}個心跳排在快照後面"},
 	"heard":         {EN: "{} heartbeats received", ZH: "收到{}個心跳"},
 	"late":          {EN: "{} heartbeats arrive together", ZH: "{}個心跳同時送達"},

@@ -184,7 +184,6 @@ var historyWords = map[string]lang.Text{
 	"refused":    {EN: "reads are refused", ZH: "不能再讀取"},
 	"generation": {EN: "a generation", ZH: "生命週期"},
 	"tombstone":  {EN: "tombstone", ZH: "墓碑"},
-	"version":    {EN: "version {}", ZH: "version {}"},
 	"created":    {EN: "created {}", ZH: "創建於{}"},
 	"unsaved":    {EN: "not on disk yet", ZH: "尚未提交到檔案"},
 	"entry":      {EN: "entry {}", ZH: "條目{}"},

@@ -75,7 +75,7 @@ func TestWhatRequestsWaitFor(t *testing.T) {
 		for _, read := range []string{"A      0 to  60", "B     15 to 120", "C     30 to 120", "D     45 to 120"} {
 			require.Contains(t, printed, "read "+read+" ms  one")
 		}
-		require.Contains(t, printed, "read B     45 to 120 ms  two")
+		require.Contains(t, printed, "read D     45 to 120 ms  two")
 		require.False(t, state.IsStale)
 	})
 }

@@ -19,8 +19,8 @@ var (
 		ZH: "2. m2與Leader之間的單程延遲變成30 ms。它收到四個對k的讀請求。",
 	}
 	putAndRead = lang.Text{
-		EN: "3. During a round, a client sets k to two, and then sends read B.",
-		ZH: "3. 一輪還沒結束，客戶端把k改成two，接著發出讀請求B。",
+		EN: "3. During a round, a client sets k to two, and then sends read D.",
+		ZH: "3. 一輪還沒結束，客戶端把k改成two，接著發出讀請求D。",
 	}
 )
 
@@ -58,7 +58,7 @@ func waits(story lang.Story, g *group) error {
 	go read('A')
 	time.Sleep(35 * time.Millisecond)
 	put("two")
-	isStale := read('B') != "two"
+	isStale := read('D') != "two"
 	t.show("late read", putAndRead, isStale)
 	return nil
 }

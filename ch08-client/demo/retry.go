@@ -65,7 +65,7 @@ func retryWrite(c *cluster, conditional bool) {
 	c.expect("B: put a=2", errorOf(b.Put(c.ctx, "a", "2")), "OK")
 	d.Draw(kind+" between", sequence.Call{From: laneB, To: theCluster, Ask: "B: put a=2", Reply: "OK"}, replacesValue)
 
-	again := sequence.Call{From: laneA, To: theCluster, Ask: request, Reply: refusedReply}
+	again := sequence.Call{From: laneA, To: theCluster, Ask: "A: retry", Reply: refusedReply}
 	result := "refused"
 	sentence := hasNoEffect
 	if play.Get(send()).Succeeded {
@@ -103,6 +103,7 @@ func retryWithReceipt(c *cluster) {
 
 	found := play.Get(send()).Responses[0].GetResponseRange().GetKvs()
 	c.expect("A: second copy finds", pairs(found...), receipt)
+	attempt.Ask = "A: retry"
 	attempt.Reply = receiptReply.With(receipt)
 	d.Draw("receipt again", attempt, findsReceipt)
 }

@@ -206,7 +206,7 @@ var converter = goldmark.New(
 var focusable = strings.NewReplacer("<pre>", `<pre tabindex="0">`, "<table>", `<table tabindex="0">`)
 
 // commandBlock matches the beginning of a code block that holds commands, as opposed to code or output.
-var commandBlock = regexp.MustCompile(`<pre>(<code class="language-(sh|try)">|<code>(go|podman) )`)
+var commandBlock = regexp.MustCompile(`<pre>(<code class="language-(sh|try)">|<code( class="language-text")?>(go|podman) )`)
 
 // markdown converts Markdown to HTML.
 func markdown(text string) template.HTML {

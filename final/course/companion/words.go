@@ -61,8 +61,6 @@ var paneWords = map[string]lang.Text{
 	"database":  {EN: "a copy of the data", ZH: "複製資料"},
 	"blamed":    {EN: "CORRUPT alarm", ZH: "CORRUPT警報"},
 	"rejoins":   {EN: "learner, with a new ID", ZH: "Learner，新的ID"},
-	"forShop":   {EN: "client port: TLS", ZH: "客戶端TLS連接埠"},
-	"forPeers":  {EN: "member port: TLS", ZH: "peer TLS連接埠"},
 	"cert":      {EN: "certificate", ZH: "憑證"},
 	"outdated":  {EN: "cert expired", ZH: "憑證已過期"},
 	"connected": {EN: "old connection", ZH: "已有的連線"},

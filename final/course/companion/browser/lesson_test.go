@@ -145,3 +145,15 @@ func TestAPassageWithoutAPicture(t *testing.T) {
 		assert.Equal(t, before, eval[[]int](b, layout), "at a width of %d", width)
 	}
 }
+
+// The end of a line often holds the result of a demo, or the argument that an exercise is about. So even on a phone,
+// neither output nor a command may need scrolling.
+func TestOutputAndCommandsFitAPhone(t *testing.T) {
+	b := newTab(t, pages)
+	b.resize(390, 844)
+	b.open("/en/ch08-client/README.md")
+	b.waitSentence("")
+
+	const cutOff = `$$("section > pre").filter(pre => pre.scrollWidth > pre.clientWidth).map(pre => pre.textContent)`
+	assert.Empty(t, eval[[]string](b, cutOff))
+}

@@ -64,7 +64,6 @@ export function Machines({ name, width, height, say }) {
  * @property {string[]} [callers] The label of the arrow that points to each member, if it has one.
  * @property {number} [rejects] The member whose caller fails.
  * @property {number[]} [copy] The member that sends its data, and the one that receives it.
- * @property {string} [copyLabel] The label of the arrow between them, if not the usual one.
  * @property {boolean} [isForced] Whether m3 has made itself the leader of a cluster of its own. If
  *   there is another leader, the cluster has split.
  */
@@ -78,6 +77,15 @@ function incidents(say) {
   const thrice = text => [text, text, text];
 
   return {
+    written: { disks: thrice("k=one"), leader: 0, marked: [0, 1, 2], callers: ["put k one: OK"] },
+    race: { disks: thrice("k=?"), leader: 0, marked: [0, 1, 2], callers: ["one, two"] },
+    uneven: {
+      disks: ["5 / 8 MiB", "8 / 8 MiB", "6 / 8 MiB"],
+      leader: 0,
+      marked: [1],
+      callers: ["put: OK", "put: no space", "put: OK"],
+      rejects: 1,
+    },
     healthy: { disks: thrice(older), leader: 0, marked: [0, 1, 2] },
     disk: { disks: [older, empty, older], leader: 0, down: [1] },
     promised: {
@@ -95,7 +103,12 @@ function incidents(say) {
       callers: ["", say("rejoins")],
     },
     survivor: { disks: ["?", "?", say("orders", 400)], marked: [2] },
-    forced: { disks: ["?", "?", "401: rice"], marked: [2], isForced: true, callers: ["", "", ok] },
+    forced: {
+      disks: ["?", "?", say("orders", 401)],
+      marked: [2],
+      isForced: true,
+      callers: ["", "", ok],
+    },
     twins: {
       disks: ["401: tea", "401: tea", "401: rice"],
       leader: 0,
@@ -103,40 +116,41 @@ function incidents(say) {
       isForced: true,
       callers: [ok, "", ok],
     },
-    alone: { disks: [empty, empty, say("orders", 400)], down: [0, 1], isForced: true },
+    alone: { disks: ["✕", "✕", say("orders", 400)], down: [0, 1], isForced: true },
     suspects: { disks: thrice("tea=?"), leader: 0, marked: [0, 1, 2] },
     alarm: { disks: thrice("tea=?"), leader: 0, marked: [1], callers: ["", say("blamed")] },
-    disagree: { disks: [bad, good, good], leader: 0, wrong: [0] },
+    disagree: { disks: ["hash 7319", "hash 2054", "hash 2054"], leader: 0, wrong: [0] },
     spread: { disks: [bad, bad, good], leader: 0, wrong: [0, 1], copy: [0, 1] },
     cured: { disks: thrice(good), leader: 1, marked: [0], copy: [1, 0] },
     certified: {
       disks: thrice(say("cert")),
-      leader: 0,
-      marked: [0],
-      callers: [say("forShop")],
-      copy: [1, 0],
-      copyLabel: say("forPeers"),
+      leader: 1,
+      marked: [0, 1, 2],
+      callers: thrice("TLS"),
     },
     expired: {
       disks: thrice(say("outdated")),
-      leader: 0,
+      leader: 1,
       callers: [say("connected"), "", say("connects")],
       rejects: 2,
     },
     kubeadm: {
-      disks: thrice("/var/lib/etcd"),
-      leader: 0,
+      disks: thrice("etcd.yaml"),
+      leader: 1,
       marked: [0, 1, 2],
       callers: thrice("API server"),
     },
   };
 }
 
+// incidentNames lists the names by which a cue can ask for an incident.
+export const incidentNames = Object.keys(incidents(word => word));
+
 // Members draws the incident that the cue names. Each member is a circle above its disk, and a
 // frame surrounds the members that form one cluster.
 export function Members({ name, width, height, say }) {
   const incident = incidents(say)[name];
-  const { disks, copy, copyLabel = say("database"), leader, isForced } = incident;
+  const { disks, copy, leader, isForced } = incident;
   const pitch = width / 3;
   const unit = Math.min(height, 480) / 20;
   const centerX = i => (i + 0.5) * pitch;
@@ -153,7 +167,7 @@ export function Members({ name, width, height, say }) {
     const points = [...vertical(from, top, bottom), ...vertical(to, bottom, top)];
     return html`
       <${Arrow} points=${points} />
-      <text ...${point((from + to) / 2, bottom + 20)} class="mid strong">${copyLabel}</text>
+      <text ...${point((from + to) / 2, bottom + 20)} class="mid strong">${say("database")}</text>
     `;
   }
 

@@ -22,7 +22,7 @@ import {
   ringAt,
   roundAt,
 } from "./raftrun.js";
-import { Machines, Members, Paxos, Sites, Sizes } from "./raftsketches.js";
+import { Machines, Members, Paxos, Sites, Sizes, incidentNames } from "./raftsketches.js";
 import { Ring } from "./ring.js";
 
 const clientSize = { width: 236, height: 62 };
@@ -49,23 +49,7 @@ const views = {
   split: { Panel: Machines, isAlone: true },
   majority: { Panel: Machines, isAlone: true },
   order: { Panel: Machines, isAlone: true },
-  healthy: { Panel: Members, isAlone: true },
-  disk: { Panel: Members, isAlone: true },
-  promised: { Panel: Members, isAlone: true },
-  forgotten: { Panel: Members, isAlone: true },
-  learner: { Panel: Members, isAlone: true },
-  survivor: { Panel: Members, isAlone: true },
-  forced: { Panel: Members, isAlone: true },
-  twins: { Panel: Members, isAlone: true },
-  alone: { Panel: Members, isAlone: true },
-  suspects: { Panel: Members, isAlone: true },
-  alarm: { Panel: Members, isAlone: true },
-  disagree: { Panel: Members, isAlone: true },
-  spread: { Panel: Members, isAlone: true },
-  cured: { Panel: Members, isAlone: true },
-  certified: { Panel: Members, isAlone: true },
-  expired: { Panel: Members, isAlone: true },
-  kubeadm: { Panel: Members, isAlone: true },
+  ...Object.fromEntries(incidentNames.map(name => [name, { Panel: Members, isAlone: true }])),
   catchup: { Panel: Paxos, isAlone: true },
   holes: { Panel: Paxos, isAlone: true },
   renumber: { Panel: Paxos, isAlone: true },

@@ -163,6 +163,15 @@ onKey("k", () => jumpTo(sections[sections.indexOf(currentSection) - 1]));
 onKey("]", () => $("a[rel=next]")?.click());
 onKey("[", () => $("a[rel=prev]")?.click());
 
+// On a phone, a lesson's output loses the padding between its columns. If a line is still too long,
+// it breaks between two columns, because the spaces within a short column do not break.
+if (innerWidth < 700) {
+  const keepTogether = column => (column.length < 30 ? column.replaceAll(" ", "\u00a0") : column);
+  const narrow = line => line.trim().split(/ {2,}/).map(keepTogether).join("  ");
+  for (const output of $$(".lesson section > pre:not(.command) > code:not([class])"))
+    output.textContent = output.textContent.replace(/.+/g, narrow);
+}
+
 // Focus the article so that PageDown scrolls it.
 if (wide.matches) article.focus({ preventScroll: true, focusVisible: false });
 if (!recall("done " + main.dataset.walk)) remember("open " + main.dataset.walk, "yes");

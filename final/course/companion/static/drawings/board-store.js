@@ -365,7 +365,7 @@ function Lease({ change, grid, view }) {
     rx: 2,
   };
   const width = (fullWidth * change.ttl) / grid.maxTTL;
-  const text = view.say("lease", change.ttl);
+  const text = (view.wide ? "" : change.key + " ") + view.say("lease", change.ttl);
   const x = grid.right - grid.r - Math.max(fullWidth, tagSize(text).width - 24) / 2;
   const marked = view.marks.includes(`${change.key} lease`);
 

@@ -136,7 +136,7 @@ function Branch({ branch, i, step, view, say }) {
 // Cost draws a bar for the number of pages written in frame i. The darker part stands for the
 // leaves. A frame that has not been reached yet shows only its name.
 function Cost({ frame, i, step, view, say, go }) {
-  const { written, root, commits } = frame.state;
+  const { written, root } = frame.state;
   const leaves = sum(leavesOf(root).map(leaf => leaf.writes ?? 0));
   const bar = { x: view.barX, y: 0.2 * view.costHeight, height: 0.6 * view.costHeight };
   const width = written * view.pageWidth;
@@ -146,15 +146,8 @@ function Cost({ frame, i, step, view, say, go }) {
       ? { text: "strong", bar: "marked", leaves: "speck lit" }
       : { text: "faint", bar: "behind", leaves: "faint" };
 
-  // The first frame is a single change. A page can hide the bars that are not for one batch.
-  const part = i === 0 || commits > 1 ? "unbatched" : undefined;
-
   return html`
-    <g
-      transform="translate(0 ${view.costY(i)})"
-      class=${part}
-      ...${pressable(undefined, () => go(i))}
-    >
+    <g transform="translate(0 ${view.costY(i)})" ...${pressable(undefined, () => go(i))}>
       <rect class="reach" width=${view.width} height=${view.costHeight} />
       <text y=${textY} class=${looks.text}>${say(frame.name)}</text>
       ${i <= step &&

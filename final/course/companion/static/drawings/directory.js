@@ -7,6 +7,7 @@
 // power fails. An outcome is what a restart may then find: a log or an error.
 //
 // A mark names what to highlight. It is the path of a file or directory, or the text of a record.
+// The mark "worst" replaces the series of calls with the worst outcome after the current one.
 //
 // The lesson hides some parts until it has explained them, by CSS classes such as "file-lock".
 
@@ -91,14 +92,16 @@ function lookOf(file, isUnsynced, syncedLook = "disk") {
 export function Drawing({ state, states, step, width, height, mark, say, go }) {
   const view = layout(state, states, width, height);
   const shared = { state, view, mark, say };
+  const powerCut =
+    mark === "worst"
+      ? html`<${WorstCase} ...${shared} />`
+      : html`<g class="power-cut"><${PowerCut} step=${step} go=${go} ...${shared} /></g>`;
 
   return html`
     ${view.hasAxis && html`<${Axis} ...${shared} />`}
     <${Directories} ...${shared} />
     ${view.rows.map((file, row) => html`<${File} ...${{ file, row }} ...${shared} />`)}
-    ${state.call
-      ? html`<g class="power-cut"><${PowerCut} step=${step} go=${go} ...${shared} /></g>`
-      : state.found && html`<${Result} ...${shared} />`}
+    ${state.call ? powerCut : state.found && html`<${Result} ...${shared} />`}
   `;
 }
 
@@ -502,6 +505,19 @@ function PowerCut({ state, step, view, say, go }) {
     ${view.outcomes.map(
       (text, i) => html`<${Possibility} y=${view.outcomeY(i)} ...${{ text, state, view, say }} />`,
     )}
+  `;
+}
+
+// WorstCase draws the least that a restart may find if the power fails after the current call.
+function WorstCase({ state: { found }, view, say }) {
+  const { text, wrong } = found.find(outcome => outcome.wrong) ?? found[0];
+  const { width, footerY: y } = view;
+  const box = { x: 4, y: y + 44, width: width - 8, height: 40 };
+  const log = describe(text, say);
+  const label = wrong ? "✕ " + say("forgets", log) : log;
+  return html`
+    <${Part} y=${y + 32} name=${say("restart")} rule=${y + 8} width=${width} />
+    <${Box} labels=${[label]} look=${wrong ? "missing" : "disk t0"} isMarked=${!wrong} ...${box} />
   `;
 }
 

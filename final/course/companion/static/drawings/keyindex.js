@@ -144,7 +144,7 @@ function PlainMap({ view, say }) {
   const values = new Map(allRecords.map(record => [record.key, record.value]));
 
   function drawPair([key, value]) {
-    const box = { x: left + 5, y: view.laneY(key) - 20, width: width - left - 10, height: 34 };
+    const box = { x: left + 5, y: view.laneY(key) - keysY + 30, width: 240, height: 34 };
     const text = `data["${key}"] = "${value}"`;
     return html`<${Tile} look="memory t0" font="mono" rx="6" text=${text} ...${box} />`;
   }
@@ -157,17 +157,17 @@ function PlainMap({ view, say }) {
     return html`<${Tile} font=${view.recordFont} rx="6" ...${look} ...${box} />`;
   }
 
-  const client = { y: recordsY + (view.wide ? 30 : 72), rule: recordsY - 14, width };
+  const client = { y: recordsY + (view.wide ? 30 : 72), rule: recordsY - 50, width };
   return html`
-    ${view.wide &&
-    html`<${Part} y=${view.axisY + 5} name=${say("revision")} />
-      <${Part} y=${keysY + 5} name="map" note=${say("memory")} />`}
-    <${Axis} state=${{ rev: view.mains.at(-1) }} ...${{ view, say }} />
+    <${Part} y=${view.wide ? 52 : 20} name="map" note=${view.wide && say("memory")} />
     ${[...values].map(drawPair)}
-    <g class="returning-client">
-      <${Part} name=${say("client")} ...${client} />
-      ${allRecords.map(drawEvent)}
+
+    <g transform="translate(0 ${recordsY - view.axisY - 10})">
+      <text y=${view.axisY - 18} class="soft">revision</text>
+      <${Axis} state=${{ rev: view.mains.at(-1) }} ...${{ view, say }} />
     </g>
+    <${Part} name=${say("client")} ...${client} />
+    ${allRecords.map(drawEvent)}
   `;
 }
 
@@ -250,7 +250,11 @@ function Log({ frames, state, view, say }) {
   function drawEntry({ state: { rev, applied } }) {
     const x = view.mainStart(rev) + 5;
     const width = view.mainEnd(rev) - 5 - x;
-    const points = vertical(x + width - 12, y, view.recordsY + view.recordHeight + 4);
+    const points = vertical(
+      x + width - 12,
+      y,
+      view.recordsY + view.recordHeight + (view.wide ? 24 : 4),
+    );
     const isReplayed = view.isReplay && applied > state.saved.index;
     return html`
       <${Tile}
@@ -366,7 +370,7 @@ function Record({ record, state, view, isMarked, say, onChoose }) {
   let details = [say("tombstone")];
   if (record.created) {
     content = `${record.key}=${record.value}`;
-    details = [say("created", record.created), say("version", record.version)];
+    details = [say("created", record.created), `version ${record.version}`];
   }
   const drawLine = (text, row, font) =>
     html`<text x=${view.wide ? 8 : 3} y=${row * view.lineHeight} class=${font}>${text}</text>`;

@@ -6,7 +6,8 @@
 //
 // A mark names what to highlight. It is the offset of a record, optionally followed by one of its
 // fields, as in "64 checksum". For an intact file, such a mark shows the record's fields without
-// their bytes. The mark "torn" highlights the conditions for a torn write.
+// their bytes. The mark "torn" highlights the conditions for a torn write, and the mark "damage"
+// leaves out all bytes but the damaged ones.
 //
 // The lesson hides some parts until it has explained them, by CSS classes such as "framing".
 
@@ -114,10 +115,10 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
 
   const shared = { state, view, say };
   return html`
-    <${view.isSaving ? SaveLanes : FileRow} ...${shared} />
+    ${view.isSaving && html`<${SaveLanes} ...${shared} />`}
     ${showsBytes && view.wide && html`<${ZoomLines} record=${chosen} view=${view} />`}
     ${markedField === "checksum" && html`<${Chain} last=${chosen} view=${view} />`}
-    ${records.map(drawRecord)}
+    ${records.map(drawRecord)} ${!view.isSaving && html`<${FileRow} ...${shared} />`}
     ${showsBytes && html`<${Bytes} record=${chosen} ...${{ mark, markedField }} ...${shared} />`}
     ${!showsBytes && isIntact && html`<${Replay} ...${shared} />`}
     ${state.damage && html`<${Diagnosis} isMarked=${mark === "torn"} ...${shared} />`}
@@ -401,7 +402,7 @@ function Record({ record, isChosen, isMarked, state, view, onPress }) {
 
   const name = text.replace(/data|shot.*/, ""); // This gives "meta" and "snap".
   const labels = [name, name.replace(/\/t\d| /g, ""), name.slice(0, 4)];
-  const label = labels.find(candidate => widthOf(candidate) <= width + 3);
+  const label = look === "gone" ? "0…0" : labels.find(candidate => widthOf(candidate) <= width + 3);
   const labelLook = holdsEntries(record) ? "strong" : "soft";
 
   const showsOffset = view.wide || (isChosen && !view.isSaving);
@@ -462,6 +463,7 @@ function Bytes({ record, mark, markedField, state, view, say }) {
   const omitted = splitBytes(record.bytes).length - saved.length;
   const changed = range(0, saved.length).filter(i => saved[i] !== current[i]);
   const fields = fieldsOf(record, omitted);
+  const isPlain = view.isIntact || mark === "damage";
 
   const lineLength = view.wide ? saved.length : fields.data.from;
   const pitch = view.width / Math.max(lineLength, saved.length - lineLength);
@@ -493,8 +495,8 @@ function Bytes({ record, mark, markedField, state, view, say }) {
     const label = labelOf(name, field);
     const fits = widthOf(label) < box.width + 12;
     const isChained = view.wide && name === "checksum" && record.text !== "crc";
-    const x = box.x + box.width / 2;
-    const y = box.y + (view.isIntact ? height / 2 + 5 : height + 15);
+    const x = box.x + box.width / (mark === "damage" && name === "data" ? 4 : 2);
+    const y = box.y + (isPlain ? height / 2 + 5 : height + 15);
     return html`
       <rect class=${name === markedField ? "marked" : "record"} ...${box} />
       <text x=${x} y=${y} class="mid soft">${fits && label}</text>
@@ -504,6 +506,7 @@ function Bytes({ record, mark, markedField, state, view, say }) {
   }
 
   function drawByte(byte, i) {
+    if (isPlain && !changed.includes(i)) return null;
     const { x, y, width } = boxOf(i, i + 1);
     const look = classes("mid mono", changed.includes(i) && "strong bad");
     return html`<text x=${x + width / 2} y=${y + height / 2 + 5} class=${look}>${byte}</text>`;
@@ -515,18 +518,20 @@ function Bytes({ record, mark, markedField, state, view, say }) {
   return html`
     <g class="framing" transform="translate(0 ${view.bytesY})">
       ${Object.entries(fields).map(drawField)}
-      ${damaged && !mark && html`<rect class="marked" ...${damaged} />`}
+      ${damaged && (!mark || isPlain) && html`<rect class="marked" ...${damaged} />`}
       ${damaged &&
       html`<rect class="broken" ...${damaged} ...${thing("damage", { grows: "right" })} />`}
-      ${!view.isIntact && current.map(drawByte)}
-      ${damaged && view.wide && html`<${OriginalBytes} ...${{ saved, changed, pitch, say }} />`}
+      ${current.map(drawByte)}
+      ${damaged &&
+      (view.wide || isPlain) &&
+      html`<${OriginalBytes} ...${{ saved, changed, damaged, say }} />`}
     </g>
   `;
 }
 
 // OriginalBytes says what the changed bytes used to be. The text is aligned with the start of the
 // change if that is near the left edge, and otherwise with its end.
-function OriginalBytes({ saved, changed, pitch, say }) {
+function OriginalBytes({ saved, changed, damaged: { x, width }, say }) {
   const maxListed = 8;
   const from = changed[0];
   const to = changed.at(-1) + 1;
@@ -534,8 +539,8 @@ function OriginalBytes({ saved, changed, pitch, say }) {
   const ellipsis = original.length > maxListed ? " …" : "";
   const text = say("was", original.slice(0, maxListed).join(" ") + ellipsis);
 
-  if (from < 12) return html`<text x=${from * pitch} y="81" class="strong">${text}</text>`;
-  return html`<text x=${to * pitch} y="81" class="strong end">${text}</text>`;
+  if (from < 12) return html`<text x=${x} y="81" class="strong">${text}</text>`;
+  return html`<text x=${x + width} y="81" class="strong end">${text}</text>`;
 }
 
 // Diagnosis draws the decoder's error, and the conditions of isTornEntry if they were checked.
@@ -616,8 +621,7 @@ function Restarts({ state, view, say }) {
   }
 
   const { restart, allocated } = state;
-  const verdict = restart.lost && !wide ? "starts" : restart.verdict; // Leave room for the loss.
-  const label = allocated ? say("allocated", allocated) : say(verdict, state.read);
+  const label = allocated ? say("allocated", allocated) : say(restart.verdict, state.read);
   return html`
     <g class="restart-result">
       ${heading}
@@ -653,10 +657,10 @@ function RestartLine({ x, y, label, indent, restart, view, say }) {
     return html`<${Entry} look="disk" ...${{ text, motion }} ...${place} />`;
   }
 
-  // If there is room, a loss names the entries that are in the file but were not recovered.
+  // A loss names the entries that are in the file but were not recovered.
   const missing = saved.map(({ text }) => text).filter(text => !entries.includes(text));
   const fullLoss = [say("lost"), ...missing].join(" ");
-  const loss = x + end + widthOf(fullLoss) < view.width ? fullLoss : say("lost");
+  const loss = x + end + widthOf(fullLoss) < view.width ? fullLoss : missing.join(" ");
   return html`
     <g transform="translate(${x} ${y})" data-verdict=${verdict}>
       <text y="4" class=${hardState ? "" : "strong"}>${label}</text>

@@ -418,8 +418,10 @@ function Voters(props) {
   // since been cut off, counting it again would mislead.
   const acked = row.acked?.map(id => `S${id}`);
   const isStale = state.rows.some(other => other.cut && acked?.includes(other.name));
+  const isChange = /^[+−]/.test(row.log.at(-1)?.[2]);
   const isRelevant =
-    row.commit < lastIndexOf(row) || (!isStale && setsOf(row).every(set => isMajority(set, acked)));
+    row.commit < lastIndexOf(row) ||
+    (!isStale && !isChange && setsOf(row).every(set => isMajority(set, acked)));
   const backers = isRelevant ? acked : undefined;
   const caption = backers ? say("acked", lastIndexOf(row)) : say("voters");
   return html`<${Seats} ...${{ caption, backers, marked }} ...${props} />`;
@@ -432,9 +434,9 @@ function Seats({ row, caption, backers, marked, grid, say }) {
   const pitch = 26;
   const sets = setsOf(row);
   const setWidth = grid.room / sets.length;
+  if (sets[0].length === 0) return null;
 
   function drawSet(names, n) {
-    if (names.length === 0) return html`<text y="4.5" class="faint">–</text>`;
     const width = names.length * pitch + 2;
     const word = say(isMajority(names, backers) ? "majority" : "minority");
     const verdict = `${countIn(names, backers)}/${names.length} ${setWidth - width > 105 ? word : ""}`;

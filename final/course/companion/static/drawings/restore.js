@@ -36,7 +36,11 @@ export function Drawing(props) {
     const from = source && [{ x: place.x, y: view.rows[source] }];
     const turn = row === "watcher" ? turns.response : turns.effect;
     const motion = thing(`${row} ${put.revision}`, { from, grows: "right", turn });
-    return html`<${Bead} text=${put.value} ...${place} ...${{ look, glow, motion }} />`;
+    return html`<${Bead}
+      text=${view.r > 14 ? "$" + put.value : put.value}
+      ...${place}
+      ...${{ look, glow, motion }}
+    />`;
   }
 
   const seen = { row: "watcher", look: "disk t0 watcher-row" };
@@ -87,7 +91,7 @@ function layout(props) {
     saved: states[0].history.at(-1).revision,
     revisionX: revision => start + (revisions.indexOf(revision) + 0.5) * pitch,
     rows: { original: 0.27 * height, restored: 0.54 * height, watcher: 0.81 * height },
-    r: stage.wide ? Math.min(height / 20, pitch / 2 - 3) : 11,
+    r: Math.min(stage.wide ? height / 20 : 14.5, pitch / 2 - 3),
   };
 }
 
@@ -108,7 +112,7 @@ function Axis({ view }) {
         ...${thing(`revision ${revision}`, { turn: turns.effect })}
         >${revision}</text
       >`}
-      ${hasJumped && html`<path class="drawn" d="M${x - pitch / 2 - 6} 29l5 -14m1 14l5 -14" />`}
+      ${hasJumped && html`<path class="drawn" d="M${x - pitch / 2 - 8} 29l4 -12m2 12l4 -12" />`}
     `;
   }
 

@@ -480,8 +480,10 @@ function Candidates({ state, view, say }) {
       </g>
     `;
 
+    // This node's vote decides the election.
+    const role = hasVote ? "leader" : "candidate";
     return html`
-      <${Disc} look="candidate t0" text=${name} font="strong large" drop=${5} ...${{ x, y, r }}>
+      <${Disc} look="${role} t0" text=${name} font="strong large" drop=${5} ...${{ x, y, r }}>
         ${hasVote
           ? vote
           : html`
@@ -560,7 +562,7 @@ function PartBox({ part, i, x, width, isLast, state, isMarked, say }) {
     <g transform="translate(${x})" data-part=${part.name}>
       <rect class=${look} width=${width} height=${height} rx="6" />
       ${!isLast && html`<path class="drawn" d="M${width + 7} ${height / 2 - 5}l5 5l-5 5" />`}
-      ${isBroken && html`<${Cross} x=${width - 15} y=${15} r=${5} />`}
+      ${isBroken && html`<${Cross} x=${width - 2} y=${0} r=${5} />`}
       <text x="10" y="20" class="strong">${titleOf(i, state, say)}</text>
       ${part.fields?.map(drawField)}
       ${!part.fields && !isLast && html`<text x="10" y="41" class="soft">${say("nothing")}</text>`}
@@ -717,7 +719,7 @@ function PhoneReady({ state, view: { width }, isMarked, say }) {
   function drawPart({ name, fields = [] }, i) {
     const look = state.broken === name ? "broken" : isMarked(name) && "marked";
     const values = fields.map(([field, value]) =>
-      field === "stableTo" ? `${field} ${value}` : value,
+      field === "stableTo" ? `${field} ${value}` : value.replace("Vote:", "Vote:S"),
     );
     // The entries to apply are mostly digits, which are narrower than fit assumes.
     const room = width - (name === "apply" ? 96 : 118);

@@ -158,10 +158,7 @@ function Axis({ state, view }) {
 function HistoryRow({ state, before, isMarked, view, say }) {
   const y = view.y.history;
   const source = say(state.follower ? "follower" : "store");
-  const compaction = state.compacted > 0 && say(view.wide ? "compacted" : "values stay");
-
-  // Without room inside its box, an ignored event is labeled below, once the watcher has passed.
-  const ignored = !view.roomy && state.history?.find(old => old.outside && old.rev < state.rev);
+  const compaction = state.compacted > 0 && say(view.wide ? "compacted" : "gone events");
 
   function drawEvent(event) {
     let look = "record";
@@ -178,10 +175,6 @@ function HistoryRow({ state, before, isMarked, view, say }) {
     ${state.history?.map(drawEvent)}
     ${compaction &&
     html`<text x=${view.left} y=${view.axisY + 16} class="axis">${compaction}</text>`}
-    ${ignored &&
-    html`<text x=${view.centerX(ignored.rev)} y=${y + view.halfRow + 13} class="mid axis">
-      ${ignored.key}: ${say("outside")}
-    </text>`}
   `;
 }
 
@@ -286,8 +279,8 @@ function StreamRow({ state, watchers, earlier, isMarked, view, say }) {
   }
 
   function drawRefusal(watcher) {
-    // A phone has no gauge, so the label appears as soon as another 1 MiB would not fit.
-    const isFull = view.wide ? watcher.state === "victim" : watcher.waiting && freeKiB < 1024;
+    // The label appears as soon as another 1 MiB would not fit.
+    const isFull = watcher.state === "victim" || (watcher.waiting && freeKiB < 1024);
     if (!isFull) return null;
     const event = state.history?.find(({ rev }) => rev === watcher.next);
     const isTooLarge = view.wide && event?.mib && event.rev >= state.compacted;

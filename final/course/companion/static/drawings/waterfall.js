@@ -247,12 +247,8 @@ function Data({ marks, state: { hops, at }, view, say }) {
   const entry = boxAt(view.place(queued).x, view.rowY("apply"), id);
   entry.x -= entry.width / 2 + 6; // The arrow into the apply loop passes to the right.
   const slots = range(0, 3).map(i => ({ ...entry, x: entry.x - i * (entry.width + 2), height }));
-  const write = boxAt(
-    0,
-    view.rowY("database"),
-    (view.wide ? `${revision}: ` : "") + say("pending"),
-  );
-  write.x = Math.max(view.afterX(stored) - write.width / 2 - 4, view.left + write.width / 2);
+  const write = boxAt(0, view.rowY("database"), say("pending"));
+  write.x = view.width - write.width / 2 - 8; // The write is still pending after the response.
 
   return html`
     ${at >= proposed &&

@@ -44,21 +44,22 @@ export function Stall(props) {
   }
 
   return html`
-    ${sent > 0 &&
-    html`<rect
-      class=${held > 0 ? "marked" : "behind"}
+    <rect
+      class=${hasArrived ? "behind" : "marked"}
       x=${view.x(0)}
       y=${view.heldY - 10}
       width=${view.x(view.ticks) - view.x(0)}
       height="20"
       rx="4"
-    />`}
+    />
     ${range(0, sent).map(drawHeartbeat)}
     <${Label}
       x=${view.x(0)}
       y=${view.heldY + (hasArrived ? 0 : 24)}
       look="strong clear"
-      text=${hasArrived ? say("late", receivedBy(stalled)) : held > 0 && say("held", held)}
+      text=${hasArrived
+        ? say("late", receivedBy(stalled))
+        : say(held > 0 ? "held" : "unsent", held)}
     />
     <${Label}
       x=${view.x(0)}
