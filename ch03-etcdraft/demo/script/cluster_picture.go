@@ -417,6 +417,7 @@ var overviewWords = map[string]lang.Text{
 	"inFlight":   {EN: "in flight", ZH: "在途"},
 	"windowFull": {EN: "window full", ZH: "視窗已滿"},
 	"paused":     {EN: "{} waits", ZH: "{}等回覆"},
+	"cutOff":     {EN: "is unreachable", ZH: "連不上"},
 	"down":       {EN: "down", ZH: "當機"},
 	"vote":       {EN: "vote", ZH: "選票"},
 	"no":         {EN: "no", ZH: "拒絕"},

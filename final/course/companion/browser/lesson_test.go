@@ -135,7 +135,7 @@ func TestAPassageWithoutAPicture(t *testing.T) {
 		390:  `!!document.elementFromPoint(100, 100).closest("article")`,
 	} {
 		b.resize(width, 844)
-		b.open(raftLesson)
+		b.open("/en/ch04-rafthttp/README.md")
 		b.waitSentence("")
 		assert.False(t, eval[bool](b, isSetAside), "at a width of %d", width)
 		before := eval[[]int](b, layout)

@@ -96,7 +96,7 @@ function incidents(say) {
     },
     forgotten: { disks: [newer, empty, older], leader: 2, down: [0], marked: [1, 2] },
     learner: {
-      disks: thrice(newer),
+      disks: thrice(older),
       leader: 0,
       marked: [1],
       copy: [0, 1],
@@ -317,7 +317,7 @@ function Clusters({ clusters, width, height, say }) {
         <text x=${width - 10} y="17" class="end soft">${say(isReal ? "thisRun" : "sketch")}</text>
         ${sites.length > 1 && sites.map(drawSite)} ${ids.map(drawSeat)}
         <path class="drawn" d="M${lineX} 6V${rowHeight - 8}" />
-        <text x=${lineX + 6} y="17" class="soft">${say("majority", majority)}</text>
+        <text x=${lineX + 6} y="17" class="soft">← ${say("majority", majority)}</text>
         <text x=${width - 10} y=${y + 5} class=${classes("end strong", !works && "bad")}>
           ${say(works ? "works" : "stops", running)}
         </text>

@@ -172,6 +172,11 @@ if (innerWidth < 700) {
     output.textContent = output.textContent.replace(/.+/g, narrow);
 }
 
+// A flag must not break after one of its hyphens.
+for (const code of $$(".lesson p code")) {
+  if (code.textContent.startsWith("--")) code.style.whiteSpace = "nowrap";
+}
+
 // Focus the article so that PageDown scrolls it.
 if (wide.matches) article.focus({ preventScroll: true, focusVisible: false });
 if (!recall("done " + main.dataset.walk)) remember("open " + main.dataset.walk, "yes");

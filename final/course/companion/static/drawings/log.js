@@ -116,7 +116,9 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
   const shared = { state, view, say };
   return html`
     ${view.isSaving && html`<${SaveLanes} ...${shared} />`}
-    ${showsBytes && view.wide && html`<${ZoomLines} record=${chosen} view=${view} />`}
+    ${showsBytes &&
+    (view.wide || !view.isSaving) &&
+    html`<${ZoomLines} record=${chosen} view=${view} />`}
     ${markedField === "checksum" && html`<${Chain} last=${chosen} view=${view} />`}
     ${records.map(drawRecord)} ${!view.isSaving && html`<${FileRow} ...${shared} />`}
     ${showsBytes && html`<${Bytes} record=${chosen} ...${{ mark, markedField }} ...${shared} />`}
@@ -195,7 +197,8 @@ function layout(state, frames, width, height, markedField) {
 function ZoomLines({ record, view }) {
   const count = splitBytes(record.bytes).length;
   const y = view.recordY(record) + view.recordHeight;
-  const line = (from, to) => `M${from} ${y}V${view.bottom + 22}L${to} ${view.bytesY - 4}`;
+  const line = (from, to) =>
+    `M${from} ${y}V${view.bottom + (view.wide ? 22 : 2)}L${to} ${view.bytesY - 4}`;
   const leftLine = line(view.x(record.at), 0);
   const rightLine = line(view.x(record.at + count) - 2, view.width - 2);
   return html`<path class="thin framing" d=${leftLine + rightLine} />`;
@@ -405,7 +408,7 @@ function Record({ record, isChosen, isMarked, state, view, onPress }) {
   const label = look === "gone" ? "0…0" : labels.find(candidate => widthOf(candidate) <= width + 3);
   const labelLook = holdsEntries(record) ? "strong" : "soft";
 
-  const showsOffset = view.wide || (isChosen && !view.isSaving);
+  const showsOffset = view.wide || (isChosen && state.damage === "flip");
   const offsetPlace = { x: Math.min(x, view.width - 32), y: view.bottom + 18 };
   const offsetLook = isChosen ? "strong clear" : "axis clear";
   const motion = thing("record " + at, { grows: "right" });
@@ -480,10 +483,11 @@ function Bytes({ record, mark, markedField, state, view, say }) {
     };
   }
 
-  // A label omits the field's value if the damage has changed it, or if there is no room.
+  // A label omits the field's value if the damage has changed it or is all that matters, or if
+  // there is no room.
   function labelOf(name, { from, to, value }) {
     const isDamaged = changed.some(i => i >= from && i < to);
-    if (isDamaged || (name === "checksum" && (to - from) * pitch < 120))
+    if (isDamaged || mark === "damage" || (name === "checksum" && (to - from) * pitch < 120))
       return say(name, " ").trim();
     if (name === "data" && record.data) return record.data;
     return say(name, value);

@@ -274,7 +274,10 @@ function NodeLogs({ state, view, marks, say }) {
 
   function drawDetails(row, i) {
     const isMarked = detail => marks.has(detail) && marks.selects(row);
-    const fault = row.fault && `${row.name} ${say(row.fault)}`;
+    // A phone does not show the ring, and so has to say why a voter does not reply.
+    const isCutOff = !view.wide && state.topic === "voters" && row.cut && row.role !== "down";
+    const word = row.fault ?? (isCutOff && "cutOff");
+    const fault = word && `${row.name} ${say(word)}`;
     return html`
       <g transform="translate(${grid.left} ${grid.rowY(i) + view.detailY})">
         <${topics[state.topic]} ...${{ row, state, grid, isMarked, say }} />
@@ -359,7 +362,7 @@ function Inflights({ row, grid, marked, say }) {
     const center = grid.boxCenter(index);
     return html`
       <rect class=${marked ? "marked" : "record"} ...${around(center, -detailY, 24, 24)} rx="4" />
-      <text x=${center} y=${5 - detailY} class="mid strong">${index}</text>
+      <text x=${center} y=${5 - detailY} class="mid strong">${index}?</text>
     `;
   }
 

@@ -33,8 +33,12 @@ export function Drawing(props) {
   function drawRequest(bar) {
     const isStale = state.isStale && bar === requests.at(-1);
     const wait = boxOf(bar);
-    const width = Math.min(wait.width, 40);
-    const response = { ...wait, x: x(bar.to) - width / 2, width };
+    const width = Math.min(wait.width, 32);
+
+    // A response comes after the syncs. Among reads, it stays within its bar instead, so that
+    // consecutive requests do not seem to overlap.
+    const side = syncs.length > 0 ? 1 : -1;
+    const response = { ...wait, x: x(bar.to) + (side * width) / 2, width };
     return html`
       <${Box} ...${wait} text="" />
       <${Box} ...${response} glow=${isStale ? "harmed" : glow(bar.lane)} />
@@ -91,7 +95,7 @@ function layout(props) {
   const lanes = requests.map(bar => bar.lane).concat(hasRounds ? ["round", "m1"] : members);
   const end = hasRounds ? rounds.at(-1).to : 20;
   const pitch = (height - 30) / lanes.length;
-  const x = millis => 104 + (millis / end) * (width - 128);
+  const x = millis => 104 + (millis / end) * (width - 142);
   const y = lane => (lanes.indexOf(lane) + 0.5) * pitch;
 
   const boxOf = ({ lane, text, from, to }) => ({

@@ -356,7 +356,8 @@ function HopBox({ i, marked, marks, state: { request, hops, at }, view, say }) {
   const previous = view.place(Math.max(0, i - 1));
   const route = vertical(previous.x, previous.y, y);
   const motion = happened && thing(`${request} hop ${i}`, { from: route, turn: view.turnOf(i) });
-  const note = happened && hop.step === "appended" && view.wide && say("carries");
+  const note =
+    happened && hop.step === "appended" && (view.wide || view.showsData) && say("carries");
   const contents = marked && marks.includes("contents") && say("contents");
 
   return html`
