@@ -408,7 +408,7 @@ function Record({ record, isChosen, isMarked, state, view, onPress }) {
   const label = look === "gone" ? "0…0" : labels.find(candidate => widthOf(candidate) <= width + 3);
   const labelLook = holdsEntries(record) ? "strong" : "soft";
 
-  const showsOffset = view.wide || (isChosen && state.damage === "flip");
+  const showsOffset = view.wide || (isChosen && !view.isSaving);
   const offsetPlace = { x: Math.min(x, view.width - 32), y: view.bottom + 18 };
   const offsetLook = isChosen ? "strong clear" : "axis clear";
   const motion = thing("record " + at, { grows: "right" });
