@@ -89,7 +89,7 @@ func TestTheURLRestoresTheStop(t *testing.T) {
 func TestSwitchingLanguagesKeepsThePosition(t *testing.T) {
 	b := newTab(t, pages)
 	b.open(aWalk + "#stop3")
-	b.click(".menu summary")
+	b.click(".menu:has(#languages) summary")
 	b.click(`#languages a[href^="/zh-CN"]`)
 	b.waitFor(`document.documentElement.lang === "zh-Hans"`)
 	b.waitAt("stop3")

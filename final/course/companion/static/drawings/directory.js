@@ -517,7 +517,7 @@ function WorstCase({ state: { found }, view, say }) {
   const label = wrong ? "✕ " + say("forgets", log) : log;
   return html`
     <${Part} y=${y + 32} name=${say("restart")} rule=${y + 8} width=${width} />
-    <${Box} labels=${[label]} look=${wrong ? "missing" : "disk t0"} isMarked=${!wrong} ...${box} />
+    <${Box} labels=${[label]} look=${wrong ? "missing" : "disk t0"} isMarked ...${box} />
   `;
 }
 

@@ -505,7 +505,13 @@ function Majorities({ state: { rows }, width, height, marks, say }) {
     return html`
       <g transform="translate(0 ${(n + 0.5) * rowHeight})">
         <text y=${-r - 18} class="soft large">${say("listOf", rival.name)}</text>
-        <rect class="thin" y=${-r - 10} width=${width} height=${2 * r + 20} rx=${r} />
+        <rect
+          class=${rival.broken ? "broken" : "thin"}
+          y=${-r - 10}
+          width=${width}
+          height=${2 * r + 20}
+          rx=${r}
+        />
         ${rows.map(drawSeat)}
         <text x=${width} y=${r + 29} class=${classes("end strong large", rival.broken && "bad")}>
           ${say("votedFor", backers.length, names.length, rival.name, verdict)}
