@@ -90,11 +90,12 @@ function sentenceAfter(run, count) {
 // ---------- Showing a run ----------
 
 // advance animates the steps up to end, and speeds up if there are many of them. It skips over
-// steps that have nothing to animate, and calls onArrival after each step that it shows.
+// steps that have nothing to animate, and calls onArrival after each step that it shows. With
+// reduced motion, it shows only the last step.
 async function advance(end, isWanted, onArrival) {
   const speed = Math.max(1.5, (end - state.step) / 2);
   while (isWanted() && state.step < end) {
-    let step = state.step + 1;
+    let step = prefersStill() ? end : state.step + 1;
     const isIdle = () => /^(campaign|heal|fast|slow)/.test(state.run.steps[step].lines[0]);
     while (step < end && isIdle()) step++;
     await move($(".stage"), () => update({ step }), speed);
