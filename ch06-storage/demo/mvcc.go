@@ -59,6 +59,14 @@ func playMVCC(story lang.Story) error {
 		story.Draw(fmt.Sprint("read ", rev), frame, reads.With(rev, s.pairs(rev)))
 	}
 
+	showCrash(story, s, saved)
+	showCompactions(story, s, read)
+	check(s.pairs(0) == "color=red size=L", "neither a crash nor a compaction changes the present data")
+	return nil
+}
+
+// showCrash restarts the store from its last commit, saved, and applies the lost entries again.
+func showCrash(story lang.Story, s *storage, saved commit) {
 	story.Title(mvccCrash)
 	showState(story, s, "before")
 	story.Draw("before crash", historyOf(s, saved, 0), isAhead)
@@ -76,7 +84,10 @@ func playMVCC(story lang.Story) error {
 	showKeyIndex(story, s)
 	s.Commit()
 	story.Draw("committed", historyOf(s, s.reached(), 0), isCommitted)
+}
 
+// showCompactions compacts the store at the revision of each of the given reads.
+func showCompactions(story lang.Story, s *storage, read []history) {
 	for _, before := range read {
 		rev := before.Read
 		s.compact(rev)
@@ -93,8 +104,6 @@ func playMVCC(story lang.Story) error {
 		story.Show("all keys now: %s", s.pairs(0))
 		story.Show("watch from %d: %s", rev, eventsFrom(s, rev))
 	}
-	check(s.pairs(0) == "color=red size=L", "neither a crash nor a compaction changes the present data")
-	return nil
 }
 
 // applySizes applies the demo's log entries for the key "size". It starts with the first entry that
