@@ -167,7 +167,7 @@ func resumeWatch(story lang.Story, store *model.Store) {
 
 	story.Show("B watch from 5 gets %q", valuesFrom(store, banned, 5))
 	received := changesOf(eventsFrom(store, banned, 5))
-	watch := call{Client: 1, Request: "watch banned --rev=5", WatchFrom: 5, Holds: received}
+	watch := call{Client: 1, Request: "watch from 5", WatchFrom: 5, Holds: received}
 	picture.Draw(catchesUp, watch)
 
 	// The last two frames show what would have happened if B had stayed away until after a compaction.

@@ -185,7 +185,7 @@ var historyWords = map[string]lang.Text{
 	"generation": {EN: "a generation", ZH: "生命週期"},
 	"tombstone":  {EN: "tombstone", ZH: "墓碑"},
 	"created":    {EN: "created {}", ZH: "創建於{}"},
-	"unsaved":    {EN: "not on disk yet", ZH: "尚未提交到檔案"},
+	"unsaved":    {EN: "in buffer", ZH: "在緩衝區"},
 	"entry":      {EN: "entry {}", ZH: "條目{}"},
 	"crash":      {EN: "lost in the crash", ZH: "當機時遺失"},
 	"stays":      {EN: "Stays", ZH: "保留"},

@@ -274,7 +274,7 @@ var watchWords = map[string]lang.Text{
 		EN: "compacted: the events are gone, current values stay",
 		ZH: "已壓縮：事件不在了，鍵目前的值還在",
 	},
-	"values stay": {EN: "current values stay", ZH: "鍵目前的值還在"},
+	"events gone": {EN: "compacted", ZH: "事件已壓縮"},
 	"synced":      {EN: "served by writes", ZH: "由寫入通知"},
 	"unsynced":    {EN: "reads the history", ZH: "從歷史中補讀"},
 	"victim":      {EN: "waits for room", ZH: "等待空間"},

@@ -121,7 +121,7 @@ var words = map[string]lang.Text{
 	"lease":       {EN: "lease: {} s", ZH: "租約剩{}秒"},
 	"read":        {EN: "read at {}", ZH: "在{}讀取"},
 	"watch":       {EN: "watch from {}", ZH: "從{}開始watch"},
-	"gone":        {EN: "history discarded", ZH: "歷史已丟棄"},
+	"gone":        {EN: "compacted", ZH: "已壓縮"},
 	"log":         {EN: "Raft log: index {}, term {}", ZH: "Raft日誌：索引{}，任期{}"},
 	"sorted":      {EN: "All keys, in sorted order", ZH: "所有的鍵，按順序排列"},
 	"finds":       {EN: "{} keys", ZH: "{}個鍵"},

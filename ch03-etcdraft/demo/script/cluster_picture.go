@@ -47,6 +47,9 @@ type row struct {
 	Broken   bool     `json:"broken,omitempty"` // whether the member has violated a rule
 	Fault    string   `json:"fault,omitempty"`  // the overviewWords key of the violation, if it needs a label
 
+	// EndsWithChange reports whether the member is a leader whose last entry is a membership change.
+	EndsWithChange bool `json:"endsWithChange,omitempty"`
+
 	Answered map[string]uint64 `json:"answered,omitempty"` // the index of each read that was just answered
 
 	// These fields are set only with CheckQuorum.
@@ -89,12 +92,13 @@ func (p *painter) overviewOf(c *cluster) overview {
 	for _, id := range c.ids {
 		m := c.members[id]
 		s, log := m.node.Status(), m.node.LogStatus()
+		entries := entriesFrom(m.node, log.First)
 		r := row{
 			Name:     name(id),
 			Role:     roles[s.RaftState],
 			Term:     s.Term,
 			Snapshot: log.First - 1,
-			Log:      Boxes(entriesFrom(m.node, log.First)),
+			Log:      Boxes(entries),
 			Commit:   s.Commit,
 			Cut:      !c.connected(id),
 			Vote:     s.Vote,
@@ -103,6 +107,9 @@ func (p *painter) overviewOf(c *cluster) overview {
 		}
 		if slices.Contains(s.Config.ConfState().Learners, id) || leader.Progress[id].IsLearner {
 			r.Role = "learner"
+		}
+		if r.Role == "leader" && len(entries) > 0 {
+			r.EndsWithChange = entries[len(entries)-1].Type != pb.EntryNormal
 		}
 		if m.dead {
 			r.Role = "down"

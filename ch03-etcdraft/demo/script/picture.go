@@ -128,8 +128,8 @@ func Boxes(entries []pb.Entry) []Box {
 	return all
 }
 
-// label returns the data of an ordinary entry, and a label such as "+S4" or "−S2" for an entry that adds, promotes
-// or removes a single member. Any other configuration change is labeled "conf".
+// label returns the data of an ordinary entry. An entry that makes S4 a voter is labeled "+S4", one that adds it as a
+// learner "+L4", and one that removes it "−S4". Any other configuration change is labeled "conf".
 func label(e pb.Entry) string {
 	if e.Type == pb.EntryNormal {
 		return string(e.Data)
@@ -139,7 +139,7 @@ func label(e pb.Entry) string {
 	if len(changes) != 1 {
 		return "conf"
 	}
-	return strings.NewReplacer("v", "+S", "l", "+S", "r", "−S").Replace(changes[0])
+	return strings.NewReplacer("v", "+S", "l", "+L", "r", "−S").Replace(changes[0])
 }
 
 // entriesFrom returns the entries of a node's log from index on, whether or not they have been saved.

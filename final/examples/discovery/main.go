@@ -35,8 +35,9 @@ const (
 func putIfUnchanged(
 	ctx context.Context, client *clientv3.Client, key, value string, rev int64, opts ...clientv3.OpOption,
 ) (bool, error) {
+	unchanged := clientv3.Compare(clientv3.ModRevision(key), "=", rev)
 	response, err := client.Txn(ctx).
-		If(clientv3.Compare(clientv3.ModRevision(key), "=", rev)).
+		If(unchanged).
 		Then(clientv3.OpPut(key, value, opts...)).
 		Commit()
 	if err != nil {

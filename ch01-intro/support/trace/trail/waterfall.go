@@ -126,7 +126,7 @@ func (w Waterfall) draw(story lang.Story, name string, sentence lang.Text) {
 		"reads":    {EN: "Read loop", ZH: "讀取迴圈"},
 		"node":     {EN: "Raft node", ZH: "raft節點"},
 		"loop":     {EN: "Raft loop", ZH: "raft迴圈"},
-		"disk":     {EN: "Save loop", ZH: "落盤迴圈"},
+		"disk":     {EN: "WAL", ZH: "寫入WAL"},
 		"apply":    {EN: "Apply loop", ZH: "套用迴圈"},
 		"waits":    {EN: "blocks on its channel", ZH: "阻塞在自己的channel上"},
 		"list":     {EN: "Wait list", ZH: "等待列表"},

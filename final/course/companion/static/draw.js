@@ -156,10 +156,10 @@ export function Disc(props) {
 }
 
 // NumberLine draws an axis at y from left to right, which is solid only between the x coordinates
-// from and to. Each of the ticks is {x, text, isFaint}, and is written at the top of the picture.
+// from and to. Each of the ticks is {x, text, isFaint}, and is written above the line.
 export function NumberLine({ y, left, right, from, to, ticks }) {
   const drawTick = ({ x, text, isFaint }) =>
-    html`<text x=${x} y="14" class="mid ${isFaint ? "faint" : "strong"}">${text}</text>`;
+    html`<text x=${x} y=${y - 20} class="mid ${isFaint ? "faint" : "strong"}">${text}</text>`;
 
   return html`
     <path class="ahead" d="M${left} ${y}H${right}" />

@@ -79,6 +79,18 @@ function incidents(say) {
   return {
     written: { disks: thrice("k=one"), leader: 0, marked: [0, 1, 2], callers: ["put k one: OK"] },
     race: { disks: thrice("k=?"), leader: 0, marked: [0, 1, 2], callers: ["one, two"] },
+    stale: {
+      disks: ["k=two", "k=one", "k=two"],
+      leader: 0,
+      marked: [1],
+      callers: ["put k two: OK", "get k: one"],
+    },
+    fresh: {
+      disks: thrice("k=two"),
+      leader: 0,
+      marked: [1],
+      callers: ["put k two: OK", "get k: two"],
+    },
     uneven: {
       disks: ["5 / 8 MiB", "8 / 8 MiB", "6 / 8 MiB"],
       leader: 0,

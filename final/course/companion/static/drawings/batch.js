@@ -117,8 +117,8 @@ function Backdrop({ x, row, width, look, view }) {
 
 function BucketNames({ view, say }) {
   return html`
-    <text x=${view.left} y=${view.top - 8} class="faint bucket-name">${say("key")}</text>
-    <text x=${view.indexX} y=${view.top - 8} class="faint bucket-name">${say("meta")}</text>
+    <text x=${view.left} y=${view.top - 8} class="faint">${say("key")}</text>
+    <text x=${view.indexX} y=${view.top - 8} class="faint">${say("meta")}</text>
   `;
 }
 

@@ -314,15 +314,17 @@ function Fields({ row, birth, state, grid, view }) {
   const distance = 1.4 * grid.r + (view.wide ? 13 : 11);
 
   function drawVersion(change) {
-    // If the columns are narrow, only the two ends of the row have room for a label.
+    // If the columns are narrow, only the two ends of the row have room for the word "version".
     const isEnd = change === latest || (change === row[0] && row.length > 2);
-    if (change.deleted || (!view.wide && grid.pitch < 70 && !isEnd)) return null;
+    const word = view.wide || grid.pitch >= 70 || isEnd ? "version " : "v";
+    if (change.deleted) return null;
+
     const x = Math.min(grid.x(change.revision), grid.right - 34);
     const y = grid.y(key) + distance + (grid.valuesFit ? 0 : 15);
     const marked = change === latest && view.marks.includes(`${key} version`);
     const motion = view.moving(`version ${idOf(change)}`, { turn: 1 });
     return html`<${Tag}
-      text="version ${change.version}"
+      text=${word + change.version}
       look="reach"
       ...${{ x, y, marked }}
       ...${motion}

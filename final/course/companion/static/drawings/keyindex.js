@@ -8,7 +8,8 @@
 // and otherwise the bbolt key of one record, byte by byte.
 //
 // A mark lists the revisions of the records to highlight, separated by commas. The mark "map"
-// shows instead what a plain map would keep of all the demo's writes.
+// shows instead what a plain map would keep of all the demo's writes. If the list includes
+// "records only", the key index is left out.
 
 import { html, useState } from "../vendor/preact-htm.js";
 import { Arrow, Cross, Disc, Handle, NumberLine, Part, Tile } from "../draw.js";
@@ -49,7 +50,7 @@ const isTombstone = rev => rev.endsWith("†");
 /** @param {import("../pane.js").DrawingProps<History>} props */
 export function Drawing({ state, frames, step, width, height, mark, say, go }) {
   const [clicked, setClicked] = useState();
-  const view = layout(state, frames, step, width, height);
+  const view = layout(state, frames, step, width, height, mark);
   const { records } = state;
 
   // The chosen record is the one whose key is spelled out in the last row.
@@ -71,7 +72,7 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
   return html`
     <${RowNames} ...${shared} />
     <${Axis} ...${shared} />
-    <g class="key-index"><${state.keys ? KeyIndex : LostIndex} ...${shared} /></g>
+    ${view.showsIndex && html`<${state.keys ? KeyIndex : LostIndex} ...${shared} />`}
     ${columns.map(
       record => html`<${Record} record=${record} onChoose=${setClicked} ...${shared} />`,
     )}
@@ -83,10 +84,11 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
   `;
 }
 
-function layout(state, frames, step, width, height) {
+function layout(state, frames, step, width, height, mark) {
   const wide = width >= 600;
   const roomy = height >= 380;
   const showsLog = framesWithLog.includes(frames[step].name);
+  const showsIndex = !mark?.includes("records only");
   const left = wide ? 124 : 0;
 
   // The columns come from the frame with the most records, so that no record ever moves.
@@ -99,8 +101,10 @@ function layout(state, frames, step, width, height) {
   // Vertical distances are given for a nominal height, and scaled to the actual one.
   const compactHeight = wide ? 320 : 310;
   const scale = Math.min(height / (roomy ? 400 : compactHeight), 1.5);
-  const axisY = 34;
-  const keysY = axisY + 62 * scale;
+  const top = 34;
+  const keysY = top + 62 * scale;
+  const recordsY = top + (showsIndex ? 152 : 100) * scale;
+  const axisY = showsIndex ? top : recordsY - 44;
 
   // On a phone, the records are smaller, and their details give way to the log or to notes.
   const showsDetails = wide || !(showsLog || state.compacted);
@@ -110,6 +114,7 @@ function layout(state, frames, step, width, height) {
   return {
     wide,
     showsLog,
+    showsIndex,
     showsDetails,
     isReplay: frames[step].name === "replayed",
     showsBytes: wide && roomy && !showsLog,
@@ -127,7 +132,7 @@ function layout(state, frames, step, width, height) {
     keysY,
     keysRuleY: keysY - 34 * scale,
     laneY: key => keysY + Object.keys(state.keys).indexOf(key) * 48 * scale,
-    recordsY: axisY + 152 * scale,
+    recordsY,
     recordHeight: (showsDetails ? 4 : 2) * lineHeight + 8,
     recordWidth: columnWidth - 2 * margin,
     recordX: rev => columnX(rev) + margin,
@@ -175,7 +180,7 @@ function RowNames({ view, say }) {
   const { width, axisY, keysY, keysRuleY, recordsY } = view;
   if (!view.wide) {
     return html`
-      <g class="key-index"><${Part} y=${keysY - 26} name=${say("index")} /></g>
+      ${view.showsIndex && html`<${Part} y=${keysY - 26} name=${say("index")} />`}
       <${Part} y=${recordsY - 6} name=${say("file")} />
     `;
   }
@@ -183,7 +188,7 @@ function RowNames({ view, say }) {
   const index = { y: keysY - 4, name: say("index"), note: say("memory"), rule: keysRuleY };
   return html`
     <${Part} y=${axisY + 5} name=${say("revision")} />
-    <g class="key-index"><${Part} ...${index} width=${width} /></g>
+    ${view.showsIndex && html`<${Part} ...${index} width=${width} />`}
     <${Part} y=${recordsY + 14} name=${say("records")} rule=${recordsY - 14} width=${width} />
     <text y=${recordsY + 32} class="faint">${say("bucket")}</text>
   `;
@@ -250,11 +255,7 @@ function Log({ frames, state, view, say }) {
   function drawEntry({ state: { rev, applied } }) {
     const x = view.mainStart(rev) + 5;
     const width = view.mainEnd(rev) - 5 - x;
-    const points = vertical(
-      x + width - 12,
-      y,
-      view.recordsY + view.recordHeight + (view.wide ? 24 : 4),
-    );
+    const points = vertical(x + width - 12, y, view.recordsY + view.recordHeight + 24);
     const isReplayed = view.isReplay && applied > state.saved.index;
     return html`
       <${Tile}
@@ -272,8 +273,10 @@ function Log({ frames, state, view, say }) {
   return html`
     <${Part} y=${view.wide ? y + 17 : y - 6} name="WAL" />
     ${writes.map(drawEntry)}
-    <path class="commit" d="M${barX} ${view.recordsY}V${y + height}" />
-    <text x=${barX - 8} y=${y - 6} class="end strong">consistent index ${state.saved.index}</text>
+    <path class="commit consistent-index" d="M${barX} ${view.recordsY}V${y + height}" />
+    <text x=${barX - 8} y=${y - 6} class="end strong consistent-index"
+      >consistent index ${state.saved.index}</text
+    >
   `;
 }
 
@@ -410,10 +413,9 @@ function RecordNote({ record, isUnsaved, isBroken, view, say }) {
   const reasonLook = isBroken || (isUnsaved && record.gone) ? "bad" : "soft";
   if (!record.why) {
     return (
-      view.wide &&
       isUnsaved &&
       html`<text y=${y} class="${reasonLook} unsaved"
-        >${say(record.gone ? "crash" : "unsaved")}</text
+        >${record.gone ? view.wide && say("crash") : say("unsaved")}</text
       >`
     );
   }

@@ -408,7 +408,7 @@ function Record({ record, isChosen, isMarked, state, view, onPress }) {
   const label = look === "gone" ? "0…0" : labels.find(candidate => widthOf(candidate) <= width + 3);
   const labelLook = holdsEntries(record) ? "strong" : "soft";
 
-  const showsOffset = view.wide || (isChosen && !view.isSaving);
+  const showsOffset = view.wide || (isChosen && state.damage);
   const offsetPlace = { x: Math.min(x, view.width - 32), y: view.bottom + 18 };
   const offsetLook = isChosen ? "strong clear" : "axis clear";
   const motion = thing("record " + at, { grows: "right" });
@@ -604,19 +604,20 @@ function Restarts({ state, view, say }) {
 
   if (view.isSaving) {
     const indent = wide ? 140 : 0;
+    const prefix = wide ? "" : say("restart") + " · ";
     const secondY = y + (wide ? 36 : 48);
     return html`
       ${heading}
       <${RestartLine}
         y=${y}
-        label=${say("killed")}
+        label=${prefix + say("killed")}
         restart=${state.killed}
         indent=${indent}
         ...${shared}
       />
       <${RestartLine}
         y=${secondY}
-        label=${say("power")}
+        label=${prefix + say("power")}
         restart=${state.restart}
         indent=${indent}
         ...${shared}

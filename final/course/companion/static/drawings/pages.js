@@ -2,7 +2,8 @@
 // file. Each meta page has a column for its tree, and so does an open read transaction.
 //
 // A lesson says what to highlight with a mark, which here is a list of page IDs such as "4 5".
-// Without a mark, the pages that were just written are highlighted.
+// Without a mark, the pages that were just written are highlighted. The mark "overwrite 6" shows
+// page 6 as a power failure could leave it if bbolt changed pages in place.
 
 import { html } from "../vendor/preact-htm.js";
 import { Cross, Part, Steps, around, classes, range, unique } from "../draw.js";
@@ -53,7 +54,9 @@ export function Drawing({ state, states, step, width, height, mark, say, go }) {
   const ids = unique(trees.flatMap(tree => pagesOf(tree, pages)));
   const view = layout(state, ids, states, width, height);
   const isMarked = id => (mark ? mark.split(" ").includes(String(id)) : pages[id].written);
-  const shared = { state, isMarked, view, say };
+  const isTorn = id =>
+    mark === `overwrite ${id}` || trees.some(tree => tree.torn && tree.meta === id);
+  const shared = { state, isMarked, isTorn, view, say };
 
   return html`
     <${Steps} left=${view.left} ...${{ states, step, width, say, go }} />
@@ -131,13 +134,13 @@ function Edges({ tree, state: { pages }, view }) {
 
 // Box draws the page with the given id, centered on x, y. A negative id stands for a read
 // transaction's copy of a meta page.
-function Box({ id, x, y, width, height, label, note, motion, state, isMarked }) {
+function Box({ id, x, y, width, height, label, note, motion, state, isMarked, isTorn }) {
   const box = around(0, 0, width, height);
   const marked = id >= 0 && isMarked(id);
 
   let look = "disk";
   if (id < 0) look = "memory";
-  else if (state.trees.some(tree => tree.torn && tree.meta === id)) look = "missing";
+  else if (isTorn(id)) look = "missing";
   else if (marked) look = "";
   else if (state.pages[id].free) look = "gone";
 
@@ -198,6 +201,7 @@ function TreePage({ id, ...shared }) {
   const label = place.width > 52 ? say("page", id) : id;
   let note = records && `${records[0]}–${records.at(-1)}`;
   if (note && place.width > 90) note = say("records", note);
+  if (shared.isTorn(id)) note = "✕ " + note;
   return html`
     <g class=${classes(free && "older-tree")}>
       <${Box} ...${{ id, label, note, motion }} ...${place} ...${shared} />

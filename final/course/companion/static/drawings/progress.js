@@ -48,6 +48,7 @@ import { Timeline } from "./progress/timeline.js";
  * @property {number} [lead]
  * @property {string} voters Such as "(1 2 3)", or "(1 2 4)&&(1 2 3)" during a joint change.
  * @property {number[]} [acked] At a leader, the nodes that have acknowledged its whole log.
+ * @property {boolean} [endsWithChange] Whether a leader's last entry is a membership change.
  * @property {Progress} [progress]
  * @property {string[]} [reads] The reads that are waiting.
  * @property {Object<string, number>} [answered] The index of each read answered in this step.
@@ -72,7 +73,8 @@ const views = { reads: Timeline, leases: Timeline, inputs: Dispatch };
 const detailY = 37; // The distance from the middle of a log to the middle of the line below it.
 const minRowHeight = 68;
 
-// A phone uses tight rows if it could not otherwise show the voters of every node.
+// A phone uses tight rows if it could not otherwise show every node. Only the leader and the
+// highlighted nodes then have their voters below their logs.
 const normalRows = { minRowHeight, detailY };
 const tightRows = { minRowHeight: 56, detailY: 29, boxHeight: 24 };
 
@@ -137,6 +139,7 @@ function layout(state, states, marks, width, height) {
 
   return {
     wide,
+    hasDetails: row => !isTight || row.role === "leader" || marks.selects(row),
     ring: { width: ringWidth, height: ringHeight, small: width < 800 || state.rows.length > 3 },
     ringY: wide ? Math.max(0, (height - ringHeight) / 2 - 9) : 0,
     rows: state.rows.filter(row => kept.includes(row)),
@@ -280,7 +283,8 @@ function NodeLogs({ state, view, marks, say }) {
     const fault = word && `${row.name} ${say(word)}`;
     return html`
       <g transform="translate(${grid.left} ${grid.rowY(i) + view.detailY})">
-        <${topics[state.topic]} ...${{ row, state, grid, isMarked, say }} />
+        ${view.hasDetails(row) &&
+        html`<${topics[state.topic]} ...${{ row, state, grid, isMarked, say }} />`}
         ${fault && html`<text x=${grid.room} y="4.5" class="end strong bad">${fault}</text>`}
       </g>
     `;
@@ -421,10 +425,9 @@ function Voters(props) {
   // since been cut off, counting it again would mislead.
   const acked = row.acked?.map(id => `S${id}`);
   const isStale = state.rows.some(other => other.cut && acked?.includes(other.name));
-  const isChange = /^[+−]/.test(row.log.at(-1)?.[2]);
   const isRelevant =
     row.commit < lastIndexOf(row) ||
-    (!isStale && !isChange && setsOf(row).every(set => isMajority(set, acked)));
+    (!isStale && !row.endsWithChange && setsOf(row).every(set => isMajority(set, acked)));
   const backers = isRelevant ? acked : undefined;
   const caption = backers ? say("acked", lastIndexOf(row)) : say("voters");
   return html`<${Seats} ...${{ caption, backers, marked }} ...${props} />`;
@@ -479,7 +482,7 @@ function Seats({ row, caption, backers, marked, grid, say }) {
 
 // ---------- Two majorities ----------
 
-// Majorities draws a row for each node that has voted for itself, with the voters on that node's
+// Majorities draws a row for each of the two rivals, S1 and S2, with the voters on that node's
 // list. Those that have voted for it are filled. Each node has a column, so that a node that is
 // part of both majorities would be filled in both rows.
 function Majorities({ state: { rows }, width, height, marks, say }) {
@@ -489,7 +492,7 @@ function Majorities({ state: { rows }, width, height, marks, say }) {
 
   function drawList(rival, n) {
     const [names] = setsOf(rival);
-    const backers = rows.filter(row => row.vote === rival.vote).map(row => row.name);
+    const backers = rows.filter(row => `S${row.vote}` === rival.name).map(row => row.name);
     const verdict = say(isMajority(names, backers) ? "majority" : "minority");
 
     function drawSeat({ name }, i) {
@@ -514,10 +517,10 @@ function Majorities({ state: { rows }, width, height, marks, say }) {
         />
         ${rows.map(drawSeat)}
         <text x=${width} y=${r + 29} class=${classes("end strong large", rival.broken && "bad")}>
-          ${say("votedFor", backers.length, names.length, rival.name, verdict)}
+          ${rival.vote && say("votedFor", backers.length, names.length, rival.name, verdict)}
         </text>
       </g>
     `;
   }
-  return rows.filter(row => `S${row.vote}` === row.name).map(drawList);
+  return rows.slice(0, 2).map(drawList);
 }

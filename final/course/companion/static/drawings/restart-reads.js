@@ -4,7 +4,7 @@
 // an entry has been applied. That wait is drawn as a gate, which opens when the cursor arrives.
 //
 // A lesson highlights parts of the drawing by naming them in a mark: "v3" (the key's value),
-// "ready", "waits" or "result". It can hide the values that are not current ("other-value").
+// "ready", "waits" or "result".
 
 import { html } from "../vendor/preact-htm.js";
 import { Arrow, hue } from "../draw.js";
@@ -85,7 +85,7 @@ function Entry({ entry, state, view }) {
 // It is colored only if it is the value that is now in the database.
 function Value({ value, state, view }) {
   const isCurrent = state.v3.startsWith(value.text);
-  const look = isCurrent ? `disk ${hue(value.term)}` : "gone other-value";
+  const look = isCurrent ? `disk ${hue(value.term)}` : "gone";
   return html`<${Box} ...${value} look=${look} glow=${isCurrent && view.glow("v3")} />`;
 }
 

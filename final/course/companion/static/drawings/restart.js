@@ -5,7 +5,7 @@
 //
 // A lesson can highlight a property of the type Restart below, a "skipped" entry, and the parts
 // that requests.js draws. It can hide the "consistent-index", and everything else that does not
-// concern the key in the v3 store ("other-state").
+// concern the key in the v3 store ("other-state"). The mark "replay" ends the log at the bracket.
 
 import { html } from "../vendor/preact-htm.js";
 import { hue } from "../draw.js";
@@ -36,8 +36,9 @@ export function Drawing(props) {
   const comparesReads = props.states.some(state => state.request.includes("linearizable"));
   if (comparesReads) return html`<${Reads} ...${props} />`;
 
-  const { state, say } = props;
-  const view = layout(props);
+  const { mark, say } = props;
+  const state = mark?.includes("replay") ? afterReplay(props.state) : props.state;
+  const view = layout({ ...props, state });
   const { boxes, logY } = view;
   const applied = boxes.filter(box => !box.isMuted && box.index <= state.applied);
 
@@ -45,7 +46,7 @@ export function Drawing(props) {
   const route = state.result && view.bypass(isRead ? view.databaseY : logY);
 
   return html`
-    <${Exchange} ...${{ state, view }} ...${route} />
+    <g class="other-state"><${Exchange} ...${{ state, view }} ...${route} /></g>
     <${Panel}
       y=${view.memoryY}
       height=${view.memoryHeight}
@@ -83,6 +84,12 @@ export function Drawing(props) {
         </g>`,
     )}
   `;
+}
+
+// afterReplay leaves out the entries that a member appends after its restart.
+function afterReplay(state) {
+  const { held, entries } = state;
+  return { ...state, applied: held, consistent: held, entries: entries.slice(0, held) };
 }
 
 function layout(props) {
@@ -134,7 +141,7 @@ function layout(props) {
 function Held({ index, view }) {
   const box = view.boxes.find(box => box.index === index);
   const y = bottomOf(box).y + 3;
-  const text = (view.wide ? "consistent index " : "") + view.say("held", index);
+  const text = "consistent index " + (view.wide ? view.say("held", index) : index);
 
   return html`
     <path class="drawn consistent-index" d="M${view.left} ${y}v5H${box.x + box.width / 2}v-5" />

@@ -721,6 +721,8 @@ function PhoneReady({ state, view: { width }, isMarked, say }) {
     const values = fields.map(([field, value]) =>
       field === "stableTo" ? `${field} ${value}` : value.replace("Vote:", "Vote:S"),
     );
+    if (values.length === 0 && name !== "advance") values.push(say("nothing"));
+
     // The entries to apply are mostly digits, which are narrower than fit assumes.
     const room = width - (name === "apply" ? 96 : 118);
     return html`

@@ -158,7 +158,7 @@ function Axis({ state, view }) {
 function HistoryRow({ state, before, isMarked, view, say }) {
   const y = view.y.history;
   const source = say(state.follower ? "follower" : "store");
-  const compaction = state.compacted > 0 && say(view.wide ? "compacted" : "values stay");
+  const compaction = state.compacted > 0 && say(view.wide ? "compacted" : "events gone");
 
   function drawEvent(event) {
     let look = "record";

@@ -9,8 +9,9 @@
 // "contents" adds a note to the Ready, which says how it lists the entry.
 //
 // A lesson can hide parts of the drawing by their CSS classes: a row with its hops ("row-apply" and
-// so on), the hops that have not happened yet ("upcoming"), the queue ("apply-queue") and the
-// caption ("last-hop"). The labels about IDs belong to "row-list".
+// so on), the hops that have not happened yet ("upcoming"), the queue ("apply-queue"), the rows'
+// names in the code ("code-name") and the caption ("last-hop"). The labels about IDs belong to
+// "row-list".
 
 import { html } from "../vendor/preact-htm.js";
 import { Arrow, Cross, Handle, Part, Tile } from "../draw.js";
@@ -203,7 +204,8 @@ function Row({ row, state: { hops, at }, view, say }) {
   const { left, width, boxHeight } = view;
   const y = view.rowY(row);
   const place = { y: y + (view.roomy ? -3 : 4.5), rule: y - view.rowHeight / 2, width };
-  const name = html`<${Part} name=${say(row)} note=${view.roomy && goroutines[row]} ...${place} />`;
+  const note = view.roomy && html`<tspan class="code-name">${goroutines[row]}</tspan>`;
+  const name = html`<${Part} name=${say(row)} note=${note} ...${place} />`;
   if (view.showsData || at < hops.length - 1 || hops.some(hop => hop.row === row)) return name;
 
   const isFault = hops.at(-1).broken;
