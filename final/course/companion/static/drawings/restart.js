@@ -171,9 +171,10 @@ function Effect({ box, state, view }) {
 
   const y = view.wide ? (from.y + target.y) / 2 - 4 : from.y + 22;
   if (state.wrong === box.target) {
+    const x = from.x - (view.wide ? 105 : 60);
     return html`
       <${Link} ...${link} look="broken" from=${from} to=${topOf(target)} />
-      <${Label} x=${from.x - 105} y=${y} text=${view.say("again")} look="bad strong" />
+      <${Label} x=${x} y=${y} text=${view.say("again")} look="bad strong" />
     `;
   }
 
