@@ -32,7 +32,8 @@ type member struct {
 	id     ids.ID
 	tr     *Transport
 	server *http.Server
-	log    lockedBuffer // warnings and errors
+	served sync.WaitGroup // done when server.Serve has returned
+	log    lockedBuffer   // warnings and errors
 
 	mu          sync.Mutex
 	got         []pb.Message
@@ -89,10 +90,15 @@ func (m *member) serveOn(l net.Listener) {
 		h.ServeHTTP(w, r)
 	}))
 	m.server = server
-	go func() { _ = server.Serve(Listener(l)) }()
+	m.served.Go(func() { _ = server.Serve(Listener(l)) })
 }
 
-func (m *member) halt() { _ = m.server.Close() }
+// halt closes the member's port and its connections. It waits for Serve, because Close leaves the port open if
+// Serve has not started yet.
+func (m *member) halt() {
+	_ = m.server.Close()
+	m.served.Wait()
+}
 
 func (m *member) stop() {
 	m.halt()
