@@ -56,6 +56,10 @@ func started(t testing.TB, cfg ServerConfig) *EtcdServer {
 	case <-s.StoppingNotify():
 		t.Fatalf("the server stops by itself: %v", s.Err())
 	}
+
+	// A new member can be ready before it has proposed the cluster version. Wait for that entry, so that it
+	// does not appear among the entries of the test.
+	require.Eventually(t, func() bool { return s.ClusterVersion() != nil }, waitLimit, waitStep)
 	return s
 }
 
@@ -97,7 +101,6 @@ func TestAMemberKeepsItsDataAndIdentityOverRestarts(t *testing.T) {
 	require.Len(t, members, 1)
 	require.Equal(t, "m", members[0].Name)
 	require.Equal(t, []string{"http://127.0.0.1:2379"}, members[0].ClientURLs)
-	require.Eventually(t, func() bool { return s.ClusterVersion() != nil }, waitLimit, waitStep)
 	require.Equal(t, "3.4.0", s.ClusterVersion().String())
 }
 
