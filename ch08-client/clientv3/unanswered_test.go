@@ -20,6 +20,10 @@ import (
 	"google.golang.org/grpc"
 )
 
+// unresolvable is an endpoint whose host name is malformed. Its lookup therefore fails without a DNS query, which
+// could outlast the test.
+const unresolvable = "member..invalid:2379"
+
 // For each kind of unusable endpoint, the error tells the caller which step of connecting failed, and why.
 func TestAnUnansweredCallReportsTheFailedStep(t *testing.T) {
 	ca, other := newAuthority(t), newAuthority(t)
@@ -56,7 +60,7 @@ func TestAnUnansweredCallReportsTheFailedStep(t *testing.T) {
 		says           string
 	}{
 		{"nothing listens", unusedAddress(t), nil, StepConnect, "refused"},
-		{"an unknown name", "member.invalid:2379", nil, StepResolve, "member.invalid"},
+		{"an unknown name", unresolvable, nil, StepResolve, "no such host"},
 		{"a paused process", "127.0.0.1:" + port, nil, StepHTTP2, ErrSilent.Error()},
 		{"a paused process, TLS", "https://127.0.0.1:" + port, trusting, StepTLS, ErrSilent.Error()},
 		{"a web server", web.URL, nil, StepHTTP2, ErrNotHTTP2.Error()},
@@ -113,8 +117,8 @@ func TestAnUnansweredCallReportsTheFailedStep(t *testing.T) {
 // resolve the member's name itself, and fail at that step.
 func TestAProxyInTheEnvironmentIsIgnored(t *testing.T) {
 	t.Setenv("HTTPS_PROXY", unusedAddress(t))
-	client := open(t, Config{Endpoints: []string{"member.invalid:2379"}})
-	awaitStep(t, client, "member.invalid:2379", StepResolve, "member.invalid")
+	client := open(t, Config{Endpoints: []string{unresolvable}})
+	awaitStep(t, client, unresolvable, StepResolve, "no such host")
 }
 
 // awaitStep waits until the client's attempt to connect has reached step. After that, a call can use a
