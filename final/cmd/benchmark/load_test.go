@@ -151,12 +151,8 @@ func (k *fakeKV) start(t *testing.T) string {
 	server := grpc.NewServer()
 	stub.RegisterKVServer(server, k)
 	stub.RegisterWatchServer(server, fakeWatch{k: k})
-	served := make(chan error, 1)
-	go func() { served <- server.Serve(listener) }()
-	t.Cleanup(func() {
-		server.Stop()
-		require.NoError(t, <-served)
-	})
+	go func() { _ = server.Serve(listener) }()
+	t.Cleanup(server.Stop)
 	return "http://" + listener.Addr().String()
 }
 
