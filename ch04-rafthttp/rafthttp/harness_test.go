@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"runtime/pprof"
 	"slices"
 	"sync"
 	"testing"
@@ -103,6 +104,17 @@ func (m *member) halt() {
 func (m *member) stop() {
 	m.halt()
 	m.tr.Stop()
+}
+
+// countGoroutines returns the number of goroutines in the test's bubble, once all of them are idle. It counts their
+// stacks, because runtime.NumGoroutine can include goroutines that have already exited.
+func countGoroutines(t *testing.T) int {
+	synctest.Wait()
+	var stacks bytes.Buffer
+	require.NoError(t, pprof.Lookup("goroutine").WriteTo(&stacks, 2))
+	count := bytes.Count(stacks.Bytes(), []byte("synctest bubble"))
+	require.Positive(t, count, "the format of stack traces has changed")
+	return count
 }
 
 // connectAll makes all members peers of each other.

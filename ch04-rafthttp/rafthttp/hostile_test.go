@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
-	"runtime"
 	"strings"
 	"sync"
 	"testing"
@@ -25,7 +24,7 @@ func TestHostileClientsLeaveNothingBehind(t *testing.T) {
 		n, a, b := pair(t)
 		defer stopAll(a, b)
 		time.Sleep(10 * time.Second)
-		goroutines, open := runtime.NumGoroutine(), n.Open()
+		goroutines, open := countGoroutines(t), n.Open()
 		var clients sync.WaitGroup
 		for i := range 400 {
 			rnd := rand.New(rand.NewPCG(1, uint64(i)))
@@ -52,7 +51,7 @@ func TestHostileClientsLeaveNothingBehind(t *testing.T) {
 		require.Equal(t, open, n.Open(), "no connection of the clients is left")
 		// The transport keeps a "remote" for each of the last maxLearned unknown senders, so that it can
 		// respond to them. Only the goroutines of these remotes may remain.
-		require.LessOrEqual(t, runtime.NumGoroutine(), goroutines+maxLearned*(connPerPipeline+1)+10,
+		require.LessOrEqual(t, countGoroutines(t), goroutines+maxLearned*connPerPipeline,
 			"no goroutine of the clients is left")
 		require.LessOrEqual(t, len(a.tr.remotes), maxLearned)
 		require.Empty(t, a.saved)

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"runtime"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -165,13 +164,13 @@ func TestAPeerThatStartsLaterIsReachedByPipelineThenByStream(t *testing.T) {
 var reconnects = flag.Int("rafthttp.reconnects", 100, "how often connections are broken")
 
 // Each round resets all connections, and the streams must reopen. In the end there must be as many connections
-// as before, and about as many goroutines.
+// as before, and no more goroutines.
 func TestReconnectsLeaveNothingBehind(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, a, b := pair(t)
 		defer stopAll(a, b)
 		time.Sleep(10 * time.Second)
-		before, goroutines := n.Open(), runtime.NumGoroutine()
+		before, goroutines := n.Open(), countGoroutines(t)
 		for i := range *reconnects {
 			n.Reset(a.host(), b.host())
 			time.Sleep(time.Second)
@@ -180,7 +179,7 @@ func TestReconnectsLeaveNothingBehind(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		synctest.Wait()
 		require.Equal(t, before, n.Open(), "reconnecting leaks no connections")
-		require.LessOrEqual(t, runtime.NumGoroutine(), goroutines+10, "reconnecting leaks no goroutines")
+		require.LessOrEqual(t, countGoroutines(t), goroutines, "reconnecting leaks no goroutines")
 	})
 }
 
