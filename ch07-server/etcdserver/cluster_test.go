@@ -94,6 +94,7 @@ func inClusterOf(
 		for _, s := range members {
 			<-s.ReadyNotify()
 		}
+		synctest.Wait() // the members may still be replicating and applying their first entries
 		fn(t, c, members)
 	})
 }

@@ -78,6 +78,7 @@ func newTestCluster(t *testing.T) testCluster {
 func startWithLearner(t *testing.T, reported version.Version) testCluster {
 	c := newTestCluster(t)
 	<-c.serve(c.Config(t.TempDir(), "voter", "voter")).ReadyNotify()
+	synctest.Wait() // no member can join until the voter has set the cluster version
 	_, err := c.client("voter:2379").MemberAddAsLearner(t.Context(), servertest.PeerURLs("learner"))
 	require.NoError(t, err)
 
