@@ -3,6 +3,7 @@ package v3rpc
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
@@ -101,14 +102,20 @@ func TestTheClientCanAddAWatchAfterItsTokenHasExpired(t *testing.T) {
 		second := client.Watch(t.Context(), "s/after")
 		a.put("s/after", 0)
 
-		nextKey := func(watch clientv3.WatchChan) string {
-			r := <-watch
-			require.NoError(t, r.Err())
-			require.Len(t, r.Events, 1)
-			return string(r.Events[0].Kv.Key)
+		// A watch that catches up on the new stream may get several events in one response.
+		receivedKeys := func(watch clientv3.WatchChan) (keys []string) {
+			for !slices.Contains(keys, "s/after") {
+				r := <-watch
+				require.NoError(t, r.Err())
+				require.NotEmpty(t, r.Events)
+				for _, event := range r.Events {
+					keys = append(keys, string(event.Kv.Key))
+				}
+			}
+			return keys
 		}
-		require.Equal(t, "s/after", nextKey(second))
-		require.Equal(t, "s/before", nextKey(first))
-		require.Equal(t, "s/after", nextKey(first), "the first watch must neither repeat nor miss an event")
+		require.Equal(t, []string{"s/after"}, receivedKeys(second))
+		require.Equal(t, []string{"s/before", "s/after"}, receivedKeys(first),
+			"the first watch must neither repeat nor miss an event")
 	})
 }
