@@ -32,6 +32,10 @@ func TestAHealthyStartAndStopLogNoWarnings(t *testing.T) {
 				s, err := c.Start(cfg)
 				require.NoError(t, err)
 				defer func() { require.NoError(t, s.Err()) }()
+
+				// Let the member's first dials fail before the next member starts. If a dial fails after that
+				// peer has connected, it causes a warning, as it does in etcd.
+				synctest.Wait()
 			}
 			time.Sleep(10 * time.Second)
 			require.Empty(t, warnings())
