@@ -104,13 +104,17 @@ func TestAReadOnlyFileIsRefused(t *testing.T) {
 	dir, err := os.MkdirTemp("", "backend") // a directory that others can enter
 	require.NoError(t, err)
 	defer os.RemoveAll(dir)
-	require.NoError(t, os.Chmod(dir, 0o755))
 	path := filepath.Join(dir, "db")
 	s := openCrashStore(t, path)
 	s.apply(1, crashEntry{kind: "put", ops: []crashOp{{key: "a", value: "1"}}}, true)
 	s.close()
 	before, err := os.ReadFile(path)
 	require.NoError(t, err)
+
+	// Nobody may create a file in the directory, not even its owner.
+	require.NoError(t, os.Chmod(dir, 0o555))
+	defer func() { require.NoError(t, os.Chmod(dir, 0o700)) }()
+
 	for _, c := range []struct {
 		name string
 		path string

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"net/http"
 	"os"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -42,8 +43,16 @@ type v2Response struct {
 
 // TestV2EntriesMatchARecordingOfEtcd turns the recorded requests into entries, as the HTTP layer of etcd
 // 3.4 does, and applies them. Every response, error and index must match the recording, and so must the
-// tree that was saved partway through.
+// tree that was saved partway through. That holds in every time zone, so members in different zones agree.
 func TestV2EntriesMatchARecordingOfEtcd(t *testing.T) {
+	defer func(local *time.Location) { time.Local = local }(time.Local)
+	for zone, hours := range map[string]int{"UTC": 0, "Shanghai": 8, "New York": -5} {
+		time.Local = time.FixedZone(zone, hours*3600)
+		t.Run(zone, replayRecording)
+	}
+}
+
+func replayRecording(t *testing.T) {
 	saved, err := os.ReadFile(recordedV2)
 	require.NoError(t, err)
 	lines, err := os.ReadFile(recordedV2 + "l") // The .jsonl file has one recorded step per line.
@@ -64,7 +73,7 @@ func TestV2EntriesMatchARecordingOfEtcd(t *testing.T) {
 		case s.Do == "SNAPSHOT":
 			got, err := m.tree.Save()
 			require.NoError(t, err)
-			require.Equal(t, withoutCounts(saved), withoutCounts(got), place)
+			require.Equal(t, withoutCounts(saved), inUTC(t, withoutCounts(got)), place)
 		case s.Hear != "" && recorded.Action == v2store.Expire && recorded.Index() > m.tree.Index():
 			// A watch reported that a key expired, so etcd must have applied a SYNC entry at this point.
 			m.do(&pb.Request{Method: "SYNC", Time: recorded.PrevNode.Expiration.UnixNano()})
@@ -196,4 +205,14 @@ func withoutCounts(saved []byte) string {
 		return ""
 	}
 	return tree
+}
+
+// inUTC converts the times in a saved tree to UTC. Like etcd, a member saves them in its own time zone.
+func inUTC(t *testing.T, tree string) string {
+	withOffset := regexp.MustCompile(`[\d-]+T[\d:.]+[+-]\d\d:\d\d`)
+	return withOffset.ReplaceAllStringFunc(tree, func(text string) string {
+		instant, err := time.Parse(time.RFC3339Nano, text)
+		require.NoError(t, err)
+		return instant.UTC().Format(time.RFC3339Nano)
+	})
 }

@@ -3,6 +3,7 @@ package lang
 import (
 	"flag"
 	"io"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -10,11 +11,16 @@ import (
 )
 
 func TestTheEnvironmentChoosesTheLanguage(t *testing.T) {
+	system := English
+	if runtime.GOOS == "windows" {
+		system, _ = parse(systemLocale())
+	}
+
 	for _, row := range []struct {
 		all, messages, lang string
 		want                Language
 	}{
-		{want: English},
+		{want: system},
 		{lang: "zh_TW.UTF-8", want: Traditional},
 		{lang: "zh_HK", want: Traditional},
 		{lang: "zh-Hans", want: Simplified},

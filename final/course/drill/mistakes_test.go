@@ -168,7 +168,7 @@ var mistakes = []struct {
 		p.staysOpen()
 
 		// A compaction removes the damaged record, after which even the hashes agree.
-		p.run(`etcdctl compaction --physical $(etcdctl get any -w fields | awk '/^"Revision"/ {print $3}')`)
+		p.run(`etcdctl compaction --physical $(etcdctl get any -w fields | sed -n 's/^"Revision" : //p')`)
 		require.Equal(t, []lang.Text{stillDamaged.With("m1")}, p.finish(harmed).Hazards)
 	}},
 

@@ -5,6 +5,8 @@ import (
 	"bytes"
 	"io/fs"
 	"os"
+	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -15,6 +17,11 @@ import (
 )
 
 func TestTheZipHasScriptsAndModulesButNoKey(t *testing.T) {
+	if _, err := exec.LookPath("git"); err != nil {
+		t.Skip("git is not installed")
+	}
+	t.Setenv("GIT_CONFIG_GLOBAL", filepath.Join(t.TempDir(), "none")) // the user may have hooks, or ignore some files
+
 	root := t.TempDir()
 	require.NoError(t, os.CopyFS(root, fstest.MapFS{
 		"go.mod":       {Data: []byte("module small\ngo 1.26\nrequire a.test/lib v0.0.0\nreplace a.test/lib => ./lib")},

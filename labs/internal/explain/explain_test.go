@@ -5,8 +5,15 @@ import (
 	"strings"
 	"testing"
 
+	"insideetcd/ch01-intro/support/lang"
+
 	"github.com/stretchr/testify/require"
 )
+
+func TestMain(m *testing.M) {
+	language = lang.English // whatever the user's language is
+	m.Run()
+}
 
 // probe is a testing.TB that records its failure message instead of failing.
 type probe struct {

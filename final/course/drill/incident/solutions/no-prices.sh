@@ -2,7 +2,7 @@
 etcdctl --endpoints $M1 snapshot save backups/now.db
 
 # Go back one revision at a time until the prices are there.
-REVISION=$(etcdctl --endpoints $M1 get any -w fields | awk '/^"Revision"/ {print $3}')
+REVISION=$(etcdctl --endpoints $M1 get any -w fields | sed -n 's/^"Revision" : //p')
 prices() { etcdctl --endpoints $M1 get /shop/prices/ --prefix --rev $REVISION; }
 until [ "$(prices)" ]; do REVISION=$((REVISION - 1)); done
 

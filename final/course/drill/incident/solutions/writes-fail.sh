@@ -1,5 +1,5 @@
 # Discard the history.
-REVISION=$(etcdctl --endpoints $M1 get any -w fields | awk '/^"Revision"/ {print $3}')
+REVISION=$(etcdctl --endpoints $M1 get any -w fields | sed -n 's/^"Revision" : //p')
 etcdctl --endpoints $M1 compaction --physical $REVISION
 
 # Keep it from piling up again. The quota has to hold the writes of two retention periods.

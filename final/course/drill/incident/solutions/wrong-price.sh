@@ -1,6 +1,6 @@
 # Compare the hashes at one revision. Trust them, and not a CORRUPT alarm, which can name
 # a healthy member. The get waits until the member has reached that revision.
-REVISION=$(etcdctl --endpoints $M2 get any -w fields | awk '/^"Revision"/ {print $3}')
+REVISION=$(etcdctl --endpoints $M2 get any -w fields | sed -n 's/^"Revision" : //p')
 hash_of() {
   etcdctl --endpoints $1 get any >/dev/null
   etcdctl --endpoints $1 endpoint hashkv --rev $REVISION | cut -d, -f2
