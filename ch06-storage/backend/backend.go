@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"os"
 	"runtime"
 	"sync"
 	"sync/atomic"
@@ -52,8 +53,7 @@ type Backend interface {
 	// One more defragmentation then runs on behalf of all the waiting calls, which share its result.
 	//
 	// An open snapshot keeps reading the old file, whose disk space is freed when the snapshot is
-	// closed. Windows cannot replace an open file, so on Windows, Defrag and all requests instead
-	// wait until the snapshot is closed.
+	// closed.
 	Defrag() error
 
 	// DefragStep performs a single step of Defrag, for callers that need to control the timing. It
@@ -61,9 +61,15 @@ type Backend interface {
 	DefragStep() (done bool, err error)
 
 	// StopDefrag makes any running defragmentation, and all later ones, fail with ErrDefragStopped.
-	// StopDefrag must be called before another file is moved to the backend's path, or a
-	// defragmentation could overwrite that file. Close and Abandon call StopDefrag.
+	// Vacate, Close and Abandon call StopDefrag.
 	StopDefrag()
+
+	// Vacate must be called before another file is moved to the backend's path. It calls StopDefrag,
+	// because a defragmentation could overwrite that file. The backend remains usable until it is closed.
+	//
+	// Windows cannot replace an open file, so there Vacate also gives the backend's file a temporary
+	// name. Close, or the next Open after a crash, deletes that file.
+	Vacate()
 
 	// ForceCommit writes all pending changes to disk.
 	ForceCommit()
@@ -143,7 +149,8 @@ type backend struct {
 
 	defragMu      sync.Mutex // held for one step of a defragmentation; guards defragStopped
 	defragStopped bool
-	closeToRename bool // set on Windows, which cannot rename an open file
+	closeToRename bool   // set on Windows, which cannot rename an open file
+	vacatedTo     string // the temporary name that Vacate has given to the file, if any
 
 	kick      chan struct{} // signals that the batch has something to commit
 	stop      chan struct{}
@@ -157,7 +164,7 @@ type backend struct {
 	oldFileTimeout time.Duration
 }
 
-// Open opens or creates the database file, and removes any leftovers of an interrupted Defrag. If
+// Open opens or creates the database file, and removes any temporary files left by a crash. If
 // the file is damaged, was written by a later version of etcd, or is in use, Open leaves it
 // unchanged and returns an error that wraps [ErrDamaged], [ErrLaterVersion] or [ErrInUse].
 func Open(cfg Config) (Backend, error) { return newBackend(cfg) }
@@ -178,7 +185,7 @@ func newBackend(cfg Config) (*backend, error) {
 
 	// This is safe only now that we hold the file's lock. Until then, the temporary files might have
 	// belonged to another process that was in the middle of a defragmentation.
-	if err := removeDefragLeftovers(cfg); err != nil {
+	if err := removeLeftovers(cfg); err != nil {
 		return nil, errors.Join(err, db.Close())
 	}
 
@@ -327,6 +334,9 @@ func (b *backend) closeAfter(endBatch func()) error {
 		b.snapshots.Wait()
 		if err := b.db.Close(); err != nil {
 			b.closeErr = fmt.Errorf("backend: cannot close %s: %w", b.cfg.Path, err)
+		}
+		if b.vacatedTo != "" {
+			_ = os.Remove(b.vacatedTo) // if this fails, the next Open tries again
 		}
 	})
 	return b.closeErr

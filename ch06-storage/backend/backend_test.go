@@ -7,7 +7,9 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -29,7 +31,9 @@ func TestAReaderSeesChangesUnlockedBeforeItBegan(t *testing.T) {
 	b.batch.Unlock()
 	after := b.ConcurrentReadTx()
 	defer after.Unlock()
-	b.ForceCommit() // does not wait for readers, and does not disturb them
+	if initialMmap(b.cfg) > 0 { // on Windows, a commit waits for readers
+		b.ForceCommit() // does not wait for readers, and does not disturb them
+	}
 	b.put(BucketLease, "a", "3")
 	require.Equal(t, map[string]string{"a": "1"}, all(t, before, BucketLease))
 	require.Equal(t, map[string]string{"a": "2"}, all(t, after, BucketLease))
@@ -116,7 +120,7 @@ func (l *history) endReaders() {
 
 // endReadersBeforeCommit ends the readers for which a commit would wait.
 func (l *history) endReadersBeforeCommit() {
-	if l.cfg.MmapSize == 1 {
+	if initialMmap(l.cfg) <= 1 {
 		l.endReaders()
 	}
 }
@@ -364,6 +368,9 @@ func TestMaxGrowthIsAnUpperBound(t *testing.T) {
 // if that is more, and asks about a commit of 100 changes that total 1 MiB. A quota of 0 or less means that
 // there is no quota.
 func TestAddressSpaceSufficesForTheQuota(t *testing.T) {
+	if runtime.GOOS == "windows" || strconv.IntSize == 32 {
+		t.Skip("no address space is reserved on this system")
+	}
 	for _, quota := range []int64{-1, 0, 10 << 20, 2 << 30, 8 << 30, 100 << 30} {
 		b := openTest(t, Config{Path: filepath.Join(t.TempDir(), "db"), MmapSize: MmapSizeFor(quota)})
 		full := max(quota, 2<<30)

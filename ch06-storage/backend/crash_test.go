@@ -40,7 +40,7 @@ const crashEntries = 40
 // result of the entries up to its consistent index. A second process continues and is killed at a random moment,
 // and a third one finishes the log. See S1 in final/test/REGRESSIONS.md.
 //
-//	go test ./ch06-storage/backend -run KilledAnywhere -v -crash.seeds 20 -crash.every 1
+//	go test ./ch06-storage/backend -run KilledAnywhere -v --crash.seeds 20 --crash.every 1
 func TestRegression_S1_KilledAnywhere(t *testing.T) {
 	begin, total := time.Now(), crashCounts{}
 	for seed := *crashSeed; seed < *crashSeed+uint64(*crashSeeds); seed++ {

@@ -327,7 +327,7 @@ func (b *backend) switchFiles(d *defrag) error {
 	b.crashPoint("copied")
 
 	b.batch.defrag = nil
-	b.replaceFile(d.dst)
+	b.renameAndUse(d.dst, b.cfg.Path)
 	return nil
 }
 

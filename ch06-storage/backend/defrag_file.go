@@ -1,6 +1,7 @@
 package backend
 
 import (
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"os"
@@ -23,7 +24,7 @@ func createCopy(cfg Config) (*bolt.DB, error) {
 		return nil, err
 	}
 
-	f, err := os.CreateTemp(filepath.Dir(cfg.Path), filepath.Base(cfg.Path)+".tmp.*")
+	f, err := createTemp(cfg)
 	if err != nil {
 		return nil, err
 	}
@@ -37,46 +38,57 @@ func createCopy(cfg Config) (*bolt.DB, error) {
 	return db, nil
 }
 
-// replaceFile renames dst over the original file and switches the backend to dst. The caller must
-// hold the batch lock. The caller is also responsible for closing the old database, which readers that
-// have already started continue to use. Except on Windows, dst stays open throughout, so no other
-// process gets a chance to lock the new file.
+func (b *backend) Vacate() {
+	b.StopDefrag()
+	if !b.closeToRename {
+		return
+	}
+
+	b.batch.Mutex.Lock()
+	defer b.batch.Mutex.Unlock()
+	b.vacatedTo = b.cfg.Path + tempInfix + rand.Text()
+	b.renameAndUse(b.db, b.vacatedTo)
+}
+
+// renameAndUse renames the file of db to newPath, and switches the backend to db. The caller must hold the
+// batch lock. The caller is also responsible for closing the previous database, which readers that have
+// already started continue to use. Except on Windows, db stays open throughout, so no other process gets
+// a chance to lock the file.
 //
-// Any failure crashes the process. The next start then finds either the original or the copy at the
-// path, and both are complete.
-func (b *backend) replaceFile(dst *bolt.DB) {
+// Any failure crashes the process. That loses nothing, because the file is complete under either name.
+func (b *backend) renameAndUse(db *bolt.DB, newPath string) {
+	oldPath := db.Path()
 	must := func(err error) {
 		if err != nil {
-			fatal("backend: cannot replace %s by its defragmented copy: %v", b.cfg.Path, err)
+			fatal("backend: cannot rename %s to %s: %v", oldPath, newPath, err)
 		}
 	}
 
-	path := dst.Path()
-	b.batch.unsafeCommit(true) // the batch is empty, so this only ends the old file's write transaction
+	b.batch.unsafeCommit(true) // ends the write transaction
 	if b.closeToRename {
 		b.excludeReaders()
-		must(errors.Join(b.db.Close(), dst.Close()))
+		must(errors.Join(b.db.Close(), db.Close()))
 	}
 
 	// The rename must be durable before anything is committed to the new file. Otherwise a power
 	// failure could bring back the old file, which lacks those commits.
-	must(os.Rename(path, b.cfg.Path))
+	must(os.Rename(oldPath, newPath))
 	b.crashPoint("renamed")
-	must(syncDir(filepath.Dir(b.cfg.Path)))
+	must(syncDir(filepath.Dir(newPath)))
 
 	// After this if statement, b.mu is locked and the readers' old view has been released. If the files
 	// were closed for the rename, excludeReaders has already done both.
 	if b.closeToRename {
 		opts, err := boltOptions(b.cfg)
 		must(err)
-		dst, err = openBolt(b.cfg.Path, opts)
+		db, err = openBolt(newPath, opts)
 		must(err)
 	} else {
 		b.mu.Lock()
 		b.view.release()
 	}
 
-	b.db, b.snapshots = dst, new(sync.WaitGroup)
+	b.db, b.snapshots = db, new(sync.WaitGroup)
 	b.batch.begin()
 	b.beginView()
 	b.mu.Unlock()
@@ -123,27 +135,38 @@ func syncDir(path string) error {
 	return errors.Join(dir.Sync(), dir.Close())
 }
 
-// removeDefragLeftovers deletes the copies left behind by interrupted defragmentations.
-func removeDefragLeftovers(cfg Config) error {
-	left, err := filepath.Glob(globQuote(cfg.Path) + ".tmp.*")
-	if err != nil {
-		return fmt.Errorf("backend: cannot look for leftovers of a defragmentation: %w", err)
-	}
-	for _, path := range left {
-		if err := os.Remove(path); err != nil {
-			return fmt.Errorf("backend: cannot remove what a defragmentation left behind: %w", err)
-		}
-		cfg.Logger.Warn("removed what an interrupted defragmentation left behind", "path", path)
-	}
-	return nil
+// tempInfix follows the name of the database in the names of its temporary files, as in db.tmp.1234.
+const tempInfix = ".tmp."
+
+// createTemp creates a temporary file next to the database.
+func createTemp(cfg Config) (*os.File, error) {
+	return os.CreateTemp(filepath.Dir(cfg.Path), filepath.Base(cfg.Path)+tempInfix+"*")
 }
 
-// globQuote returns a glob pattern that matches only path. Patterns on Windows have no escape
-// character, but file names there cannot contain * or ? anyway.
-func globQuote(path string) string {
-	quote := strings.NewReplacer("*", `\*`, "?", `\?`, "[", "[[]", `\`, `\\`)
-	if os.PathSeparator == '\\' {
-		quote = strings.NewReplacer("[", "[[]")
+// removeLeftovers deletes the temporary files that a crash has left behind, such as the copy of an
+// interrupted defragmentation.
+func removeLeftovers(cfg Config) error {
+	dir := filepath.Dir(cfg.Path)
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return fmt.Errorf("backend: cannot look for leftover files: %w", err)
 	}
-	return quote.Replace(path)
+
+	for _, entry := range entries {
+		if !strings.HasPrefix(entry.Name(), filepath.Base(cfg.Path)+tempInfix) {
+			continue
+		}
+
+		path := filepath.Join(dir, entry.Name())
+		err := os.Remove(path)
+		switch {
+		case err == nil:
+			cfg.Logger.Warn("removed a leftover copy of the database", "path", path)
+		case runtime.GOOS == "windows", errors.Is(err, os.ErrNotExist):
+			// The backend that has vacated the path still has this file open, or has just removed it.
+		default:
+			return fmt.Errorf("backend: cannot remove a leftover copy of the database: %w", err)
+		}
+	}
+	return nil
 }

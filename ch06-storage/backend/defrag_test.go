@@ -1,11 +1,11 @@
 package backend
 
 import (
-	"bytes"
 	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
+	"runtime"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -292,7 +292,10 @@ func TestRegression_S3_DefragWaitsForAnOpenTransaction(t *testing.T) {
 // A crash has left a partial copy behind. Neither the next start nor the next defragmentation may use it. See S5
 // in final/test/REGRESSIONS.md.
 func TestRegression_S5_LeftoverOfADefragIsNotUsed(t *testing.T) {
-	dir := filepath.Join(t.TempDir(), "with [a] *") // a name that a pattern would misread
+	dir := filepath.Join(t.TempDir(), "with [a]") // a name that a pattern would misread
+	if runtime.GOOS != "windows" {
+		dir += " *"
+	}
 	require.NoError(t, os.Mkdir(dir, 0o700))
 	b := openTest(t, Config{Path: filepath.Join(dir, "db")})
 	b.write(func(tx BatchTx) { tx.UnsafeCreateBucket(BucketKey); tx.UnsafePut(BucketKey, []byte("a"), []byte("1")) })
@@ -439,9 +442,6 @@ func requireOnlyFile(t *testing.T, path string) {
 func TestASnapshotOutlivesADefragmentation(t *testing.T) {
 	for _, stepsBefore := range []int{0, 1, 3} {
 		b := withLeases(t) // The lease bucket holds a=1, b=1 and c=1.
-		if b.closeToRename || initialMmap(b.cfg) == 0 {
-			t.Skip("on this system, replacing the file waits for readers")
-		}
 		b.oldFileTimeout = time.Millisecond
 
 		// A replaced file is shrunk in steps of 1 MiB. This value would be damaged if that began during the
@@ -455,16 +455,12 @@ func TestASnapshotOutlivesADefragmentation(t *testing.T) {
 			b.put(BucketLease, "a", value)
 			require.NoError(t, b.Defrag())
 			require.Equal(t, value, b.now(t, BucketLease)["a"])
-			requireOnlyFile(t, b.cfg.Path)
+			if initialMmap(b.cfg) > 0 { // otherwise the snapshot has a temporary file
+				requireOnlyFile(t, b.cfg.Path)
+			}
 		}
 
-		var image bytes.Buffer
-		_, err := snapshot.WriteTo(&image)
-		require.NoError(t, err)
-		require.NoError(t, snapshot.Close())
-		path := filepath.Join(t.TempDir(), "backup")
-		require.NoError(t, os.WriteFile(path, image.Bytes(), 0o600))
-		backup := openTest(t, Config{Path: path})
+		backup := openTest(t, Config{Path: download(t, snapshot)})
 		require.Equal(t, map[string]string{"a": "1", "b": "1", "c": "1"}, backup.now(t, BucketLease))
 		require.True(t, backup.now(t, BucketMeta)["large"] == large)
 		require.NoError(t, backup.Close())
@@ -475,9 +471,6 @@ func TestASnapshotOutlivesADefragmentation(t *testing.T) {
 // the meantime. If it waited too, the test would hang.
 func TestStopDefragDoesNotWaitForABackup(t *testing.T) {
 	b := withLeases(t)
-	if b.closeToRename || initialMmap(b.cfg) == 0 {
-		t.Skip("on this system, replacing the file waits for readers")
-	}
 	b.oldFileTimeout = time.Hour
 	renamed := make(chan struct{})
 	b.crashPoint = func(point string) {

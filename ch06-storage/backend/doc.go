@@ -34,5 +34,6 @@
 // interface and schedules commits. Writing is in batchtx.go, and reading in buffer.go and readtx.go.
 // Then defrag.go and defrag_file.go shrink the file while it is in use, snapshot.go streams or
 // hashes it, and file.go opens it. The remaining files decide which files to reject
-// (limit_damage.go, limit_version.go and pages.go), or contain optimizations and metrics.
+// (limit_damage.go, limit_version.go and pages.go), keep slow downloads from blocking writers on
+// Windows (limit_spool.go), or contain optimizations and metrics.
 package backend

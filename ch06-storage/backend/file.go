@@ -177,11 +177,15 @@ func explainOpenError(path string, err error) error {
 	case errors.Is(err, bolterrors.ErrInvalid), errors.Is(err, bolterrors.ErrChecksum),
 		errors.Is(err, bolterrors.ErrVersionMismatch), errors.Is(err, io.EOF):
 		return fmt.Errorf("backend: cannot open %s: %w", path, damaged(0, err))
-	case errors.Is(err, os.ErrPermission):
-		return fmt.Errorf("backend: cannot open %s: %w; run as the owner of the data directory, or give it to this user", path, err)
 	}
+
+	// Look for damage first. If bbolt opens an empty file for reading, it tries to write to it, and Windows
+	// reports that as a missing permission.
 	if _, damage := checkFile(path); errors.Is(damage, ErrDamaged) {
 		err = damage // more precise than bbolt's error
+	}
+	if errors.Is(err, os.ErrPermission) {
+		return fmt.Errorf("backend: cannot open %s: %w; run as the owner of the data directory, or give it to this user", path, err)
 	}
 	return fmt.Errorf("backend: cannot open %s: %w", path, err)
 }

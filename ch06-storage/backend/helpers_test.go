@@ -1,6 +1,7 @@
 package backend
 
 import (
+	"bytes"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -81,4 +82,17 @@ func (b *backend) afterCrash(t *testing.T, fn func(again *backend)) {
 	again := openTest(t, Config{Path: b.crashImage(t)})
 	defer func() { require.NoError(t, again.Close()) }()
 	fn(again)
+}
+
+// download writes a snapshot to a new file, and closes the snapshot.
+func download(t *testing.T, s Snapshot) (path string) {
+	var image bytes.Buffer
+	n, err := s.WriteTo(&image)
+	require.NoError(t, err)
+	require.Equal(t, s.Size(), n)
+	require.NoError(t, s.Close())
+
+	path = filepath.Join(t.TempDir(), "backup")
+	require.NoError(t, os.WriteFile(path, image.Bytes(), 0o600))
+	return path
 }

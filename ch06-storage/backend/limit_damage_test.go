@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"runtime"
 	"testing"
 	"time"
 
@@ -25,6 +26,9 @@ func TestInitialImageIsWhatBboltWrites(t *testing.T) {
 	require.NoError(t, db.Close())
 	written, err := os.ReadFile(path)
 	require.NoError(t, err)
+	if runtime.GOOS == "windows" { // after the first sync, bbolt extends the file to the size of its memory map
+		written = written[:4*os.Getpagesize()]
+	}
 	require.Equal(t, initialImage(os.Getpagesize()), written)
 }
 

@@ -41,7 +41,11 @@ func (b *backend) Snapshot() Snapshot {
 		panic(fmt.Sprintf("backend: cannot begin a snapshot of %s: %v", b.cfg.Path, err))
 	}
 	b.snapshots.Add(1)
-	return &snapshot{tx: tx, begun: time.Now(), done: b.snapshots.Done}
+	s := &snapshot{tx: tx, begun: time.Now(), done: b.snapshots.Done}
+	if b.closeToRename || initialMmap(b.cfg) == 0 {
+		return spool(s, b.cfg)
+	}
+	return s
 }
 
 func (s *snapshot) Size() int64 { return s.tx.Size() }
@@ -49,10 +53,14 @@ func (s *snapshot) Size() int64 { return s.tx.Size() }
 func (s *snapshot) WriteTo(w io.Writer) (int64, error) {
 	n, err := s.tx.WriteTo(w)
 	if err != nil {
-		return n, fmt.Errorf("backend: snapshot was interrupted after %d of %d bytes: %w", n, s.Size(), err)
+		return n, interrupted(n, s.Size(), err)
 	}
 	snapshotSeconds.Observe(time.Since(s.begun).Seconds())
 	return n, nil
+}
+
+func interrupted(written, size int64, err error) error {
+	return fmt.Errorf("backend: snapshot was interrupted after %d of %d bytes: %w", written, size, err)
 }
 
 func (s *snapshot) Close() error {

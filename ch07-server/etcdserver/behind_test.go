@@ -2,6 +2,9 @@ package etcdserver
 
 import (
 	"context"
+	"errors"
+	"io"
+	"os"
 	"path/filepath"
 	"sync/atomic"
 	"testing"
@@ -12,7 +15,9 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch01-intro/hop"
 	"insideetcd/ch05-wal-snap/fileutil"
+	"insideetcd/ch06-storage/interval"
 	"insideetcd/ch06-storage/lease"
+	"insideetcd/ch06-storage/mvcc"
 )
 
 // The tests in this file concern a member whose apply loop is behind its Raft loop, as it is while
@@ -214,38 +219,24 @@ func TestARestartedMemberWaitsForItsPeersBeforeItCampaignsEarly(t *testing.T) {
 	})
 }
 
-// A slowInstall is a file system on which it takes a minute to install the database of a snapshot.
-type slowInstall struct {
-	fileutil.FS
-	count *atomic.Int64
-}
-
-func (f slowInstall) Rename(from, to string) error {
-	if filepath.Base(to) == backendName {
-		f.count.Add(1)
-		time.Sleep(time.Minute)
-	}
-	return f.FS.Rename(from, to)
-}
-
 // More is written during the installation of a snapshot than fits into the apply queue. If the follower refused
 // those entries, the leader would discard them meanwhile. The follower would then need one snapshot after another,
 // and would never catch up while the writes continue.
 func TestAFollowerCatchesUpAfterASlowInstallation(t *testing.T) {
 	var installs atomic.Int64
 	configure := func(cfg ServerConfig) ServerConfig {
-		cfg.LogFS = slowInstall{cfg.LogFS, &installs}
+		cfg.LogFS = hookedInstall{cfg.LogFS, func() error {
+			installs.Add(1)
+			time.Sleep(time.Minute)
+			return nil
+		}}
 		cfg.MaxWaitingBytes = 1000
 		return cfg
 	}
 	inClusterOf(t, 3, configure, func(t *testing.T, c *testCluster, members []*EtcdServer) {
-		leader, followers := leaderOf(members)
+		_, followers := leaderOf(members)
 		slow := followers[0]
-		c.cut(slow)
-		time.Sleep(20 * time.Second)
-		leader, _ = leaderOf([]*EtcdServer{leader, followers[1]})
-		putUntilLogIsCut(t, leader.AppliedIndex()+5, leader, followers[1])
-		c.heal(slow)
+		leader := c.leaveBehind(members)
 		for installs.Load() == 0 {
 			time.Sleep(time.Second)
 		}
@@ -259,5 +250,95 @@ func TestAFollowerCatchesUpAfterASlowInstallation(t *testing.T) {
 
 		require.EqualValues(t, 1, installs.Load())
 		require.Equal(t, leader.AppliedIndex(), applied)
+	})
+}
+
+// A hookedInstall is a file system that calls a function just before the database of a snapshot is installed.
+type hookedInstall struct {
+	fileutil.FS
+	before func() error
+}
+
+func (f hookedInstall) Rename(from, to string) error {
+	if filepath.Base(to) == backendName {
+		if err := f.before(); err != nil {
+			return err
+		}
+	}
+	return f.FS.Rename(from, to)
+}
+
+// leaveBehind disconnects the first follower until it needs a snapshot, and returns the leader.
+func (c *testCluster) leaveBehind(members []*EtcdServer) *EtcdServer {
+	leader, followers := leaderOf(members)
+	c.cut(followers[0])
+	time.Sleep(20 * time.Second)
+	leader, _ = leaderOf([]*EtcdServer{leader, followers[1]})
+	putUntilLogIsCut(c.t, leader.AppliedIndex()+5, leader, followers[1])
+	c.heal(followers[0])
+	return leader
+}
+
+// A client has stopped reading its download from a follower. The follower must still apply a large put, install a
+// snapshot, and serve reads in the middle of the installation. This is hardest on Windows, which can neither enlarge
+// nor replace a database that is being read.
+func TestAStalledDownloadDoesNotHoldUpAFollower(t *testing.T) {
+	var installing, resume chan struct{}
+	configure := func(cfg ServerConfig) ServerConfig {
+		cfg.LogFS = hookedInstall{cfg.LogFS, func() error {
+			close(installing)
+			<-resume
+			return nil
+		}}
+		return cfg
+	}
+	inClusterOf(t, 3, configure, func(t *testing.T, c *testCluster, members []*EtcdServer) {
+		installing, resume = make(chan struct{}), make(chan struct{})
+		_, followers := leaderOf(members)
+		follower := followers[0]
+		download := follower.Snapshot()
+		defer download.Close()
+		put(t, follower, "large", string(make([]byte, 1<<20)))
+
+		c.leaveBehind(members)
+		<-installing
+		resp, err := follower.KV().Range(interval.Point([]byte("large")), mvcc.RangeOptions{})
+		close(resume)
+		require.NoError(t, err)
+		require.Len(t, resp.KVs, 1)
+
+		put(t, follower, "after", "v")
+		time.Sleep(time.Second)
+		requireSameHash(t, members...)
+		_, err = download.WriteTo(io.Discard)
+		require.NoError(t, err)
+	})
+}
+
+// On Windows, a member moves its database away before it installs the one from a snapshot. If it crashes between
+// those steps, it has no database when it starts again.
+func TestAMemberFinishesAnInstallationWithoutItsOldDatabase(t *testing.T) {
+	var hasFailed atomic.Bool
+	configure := func(cfg ServerConfig) ServerConfig {
+		cfg.LogFS = hookedInstall{cfg.LogFS, func() error {
+			if !hasFailed.Swap(true) {
+				return errors.New("the first installation is interrupted")
+			}
+			return nil
+		}}
+		return cfg
+	}
+	inClusterOf(t, 3, configure, func(t *testing.T, c *testCluster, members []*EtcdServer) {
+		_, followers := leaderOf(members)
+		leader := c.leaveBehind(members)
+		time.Sleep(time.Minute)
+		require.ErrorContains(t, followers[0].Err(), "interrupted")
+
+		cfg := followers[0].Cfg
+		c.stop(cfg.Name)
+		require.NoError(t, os.RemoveAll(filepath.Join(cfg.SnapDir(), backendName)))
+		restarted := c.start(cfg)
+		<-restarted.ReadyNotify()
+		requireSameHash(t, leader, restarted)
 	})
 }

@@ -78,8 +78,9 @@ func (m *Machine) Install(s raftpb.Snapshot, place func() error) (old backend.Ba
 
 func (m *Machine) replaceDatabase(place func() error) (old backend.Backend, err error) {
 	// A defragmentation that finished after the new database was in place would overwrite it with a
-	// copy of the old one (regression S4).
-	m.db.StopDefrag()
+	// copy of the old one (regression S4). Vacate stops it, and on Windows also moves the old file away.
+	// If the member crashes now, its next start installs the received database.
+	m.db.Vacate()
 
 	m.replacing.Lock()
 	defer m.replacing.Unlock()

@@ -81,6 +81,45 @@ func TestMembersAcceptSnapshotsFromTheOtherServer(t *testing.T) {
 	}
 }
 
+// This test needs no other program, and covers each occasion on which a member renames a file that it has open.
+// `.ci/run windows` runs it too.
+func TestAKillASnapshotADefragmentationAndARestart(t *testing.T) {
+	c := startCluster(t, "ooo", "--snapshot-count", "100")
+	behind := c.leader()
+	behind.Kill()
+	c.leader()
+	c.write(missedEntries)
+	c.compact(missedEntries / 2)
+
+	c.startAndWait(behind)
+	c.requireSameData()
+	require.Positive(t, c.metric(behind, "etcd_network_snapshot_receive_success"), "the member received no snapshot")
+
+	for _, m := range c.Members() {
+		maintenance := stub.NewMaintenanceClient(c.conn(m))
+		download, err := maintenance.Snapshot(t.Context(), &pb.SnapshotRequest{})
+		require.NoError(t, err)
+		_, err = download.Recv() // the rest is never read
+		require.NoError(t, err)
+
+		_, err = maintenance.Defragment(t.Context(), &pb.DefragmentRequest{})
+		require.NoError(t, err)
+	}
+	c.write(100)
+	c.requireSameData()
+	before := c.hash(behind)
+
+	for _, m := range c.Members() {
+		m.Kill()
+	}
+	for _, m := range c.Members() {
+		require.NoError(t, m.Start())
+	}
+	c.healthy()
+	c.requireSameData()
+	require.Equal(t, before, c.hash(behind))
+}
+
 // write makes about n puts of small keys, through all running members.
 func (c *testCluster) write(n int) {
 	c.t.Helper()
