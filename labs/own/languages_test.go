@@ -119,7 +119,7 @@ func TestEachLanguage(t *testing.T) {
 		t.Skip(err)
 	}
 	t.Setenv("LC_ALL", "en")
-	labs := filepath.Join(t.TempDir(), "labs")
+	labs := filepath.Join(t.TempDir(), "labs.exe")
 	run(t, ".", "go", "build", "-o", labs)
 	languages, err := track.ReadLanguages(clone)
 	require.NoError(t, err)

@@ -40,6 +40,10 @@ type Language struct {
 	// arguments is not run, and its own path is used instead.
 	Runtime []string `json:"runtime"`
 
+	// OtherNames lists the programs to try, in order, if the one in Runtime is missing or fails. On
+	// Windows, for example, python3 is often a stub that only points to the Microsoft Store.
+	OtherNames []string `json:"other_names"`
+
 	// Reads holds patterns for the folders that must be visible in the sandbox, besides the installation.
 	Reads []string `json:"reads"`
 
@@ -241,10 +245,23 @@ func compile(ctx context.Context, level sandbox.Level, box sandbox.Box, words []
 }
 
 // findRuntime returns the path that l.Runtime finds, and the folder in which the language is installed.
+// If the command works under none of its names, findRuntime returns the error for the first name.
 func (l Language) findRuntime(ctx context.Context, level sandbox.Level) (runtime, installDir string, err error) {
+	var firstErr error
+	for _, program := range slices.Concat(l.Runtime[:1], l.OtherNames) {
+		runtime, installDir, err = l.tryRuntime(ctx, level, program)
+		if err == nil {
+			return runtime, installDir, nil
+		}
+		firstErr = cmp.Or(firstErr, err)
+	}
+	return "", "", firstErr
+}
+
+// tryRuntime is like findRuntime, but tries only the given program.
+func (l Language) tryRuntime(ctx context.Context, level sandbox.Level, program string) (runtime, installDir string, err error) {
 	// The sandbox cannot reach an installation in somebody's home directory, so prefer the one in
 	// /usr/bin. Go is an exception, because Debian's version of Go is too old.
-	program := l.Runtime[0]
 	if level != sandbox.Trusted && program != "go" {
 		if system, err := exec.LookPath("/usr/bin/" + program); err == nil {
 			program = system

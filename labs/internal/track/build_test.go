@@ -7,6 +7,9 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"insideetcd/ch01-intro/support/testenv"
+	"insideetcd/labs/internal/sandbox"
 )
 
 func TestAMissingCompilerSaysWhatToInstall(t *testing.T) {
@@ -70,4 +73,78 @@ func TestOnlyAChangeCausesANewBuild(t *testing.T) {
 		require.NoError(t, err)
 		require.Len(t, builds, step.builds)
 	}
+}
+
+// installed returns all languages and the runtime of the named one. It skips the test if that language is missing.
+func installed(t *testing.T, name string) (all Languages, runtime string) {
+	all, err := ReadLanguages("../../..")
+	require.NoError(t, err)
+	runtime, _, err = all[name].findRuntime(t.Context(), sandbox.Trusted)
+	if err != nil {
+		t.Skip(err)
+	}
+	return all, runtime
+}
+
+// chineseWorkspace creates a workspace with one source file. Its path has a space, brackets and Chinese characters.
+func chineseWorkspace(t *testing.T, language, file, source string) string {
+	dir := filepath.Join(t.TempDir(), "我的 etcd [1]")
+	require.NoError(t, write(dir, Files{NodeFile: []byte(language), file: []byte(source)}))
+	return dir
+}
+
+// outputOf builds and runs the program in a workspace, and returns everything that it prints.
+func outputOf(t *testing.T, all Languages, workspace string) string {
+	program, err := all.Local(t.Context(), workspace)
+	require.NoError(t, err)
+	cmd, err := program.Launch(t.TempDir())
+	require.NoError(t, err)
+	output, err := cmd.CombinedOutput()
+	require.NoError(t, err, "%s", output)
+	return string(output)
+}
+
+// On a Chinese Windows, Python writes to pipes in GBK by default.
+func TestPythonLogsInUTF8(t *testing.T) {
+	all, _ := installed(t, "python")
+	t.Setenv("PYTHONIOENCODING", "gbk")
+
+	workspace := chineseWorkspace(t, "python", "main.py", `import sys; sys.stderr.write("任期")`)
+	require.Equal(t, "任期", outputOf(t, all, workspace))
+}
+
+// On Windows, Python is usually installed in the user's folder, which may have a Chinese name.
+func TestPythonIsFoundInAChineseFolder(t *testing.T) {
+	all, _ := installed(t, "python")
+	site := t.TempDir()
+	require.NoError(t, write(site, Files{"sitecustomize.py": []byte(`import sys; sys.executable = "/小明/python"`)}))
+	t.Setenv("PYTHONPATH", site)
+	t.Setenv("PYTHONUTF8", "1") // for file names, as on Windows
+	t.Setenv("PYTHONIOENCODING", "gbk")
+
+	runtime, _, err := all["python"].findRuntime(t.Context(), sandbox.Trusted)
+	require.NoError(t, err)
+	require.Contains(t, runtime, "小明")
+}
+
+// The options in this test are Java's defaults on a Chinese Windows.
+func TestJavaWritesUTF8(t *testing.T) {
+	testenv.Long(t)
+	all, javac := installed(t, "java")
+	if err := exec.CommandContext(t.Context(), javac, "--release", "17", "-version").Run(); err != nil {
+		t.Skip("javac is too old, or only a stub:", err)
+	}
+	t.Setenv("LC_ALL", "C.UTF-8") // for file names
+	t.Setenv("JAVA_TOOL_OPTIONS", "-Dfile.encoding=GBK -Dstdout.encoding=GBK -Dstderr.encoding=GBK")
+
+	t.Run("node", func(t *testing.T) {
+		workspace := chineseWorkspace(t, "java", "Main.java", `class Main {
+			public static void main(String[] args) { System.out.print("任期"); System.err.print("索引"); }
+		}`)
+		require.Contains(t, outputOf(t, all, workspace), "任期索引")
+	})
+	t.Run("compiler", func(t *testing.T) {
+		_, err := all.Local(t.Context(), chineseWorkspace(t, "java", "Main.java", `class Main { int term = "任期"; }`))
+		require.ErrorContains(t, err, "任期")
+	})
 }
