@@ -3,6 +3,7 @@ package demo
 import (
 	"cmp"
 	"fmt"
+	"io/fs"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -91,13 +92,13 @@ func leasesOf(b backend.Backend) string {
 // leasesOfCopy lists the key-value pairs in the lease bucket of the file that a defragmentation is
 // writing. That file is locked, so leasesOfCopy reads a duplicate of it.
 func leasesOfCopy(dir string) string {
-	copies, err := filepath.Glob(filepath.Join(dir, "db.tmp.*"))
+	copies, err := fs.Glob(os.DirFS(dir), "db.tmp.*")
 	must(err)
 	if len(copies) == 0 {
 		return "-"
 	}
 
-	bytes, err := os.ReadFile(copies[0])
+	bytes, err := os.ReadFile(filepath.Join(dir, copies[0]))
 	must(err)
 	duplicate := filepath.Join(dir, "duplicate")
 	must(os.WriteFile(duplicate, bytes, 0o600))

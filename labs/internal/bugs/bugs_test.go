@@ -2,6 +2,7 @@ package bugs
 
 import (
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -38,19 +39,19 @@ func TestEveryBugNamesAnExistingTest(t *testing.T) {
 }
 
 func declares(t *testing.T, folder, test string) bool {
-	return contains(t, filepath.Join(folder, "*_test.go"), "\nfunc "+test+"(")
+	return contains(t, folder, "*_test.go", "\nfunc "+test+"(")
 }
 
 func isProgram(t *testing.T, folder string) bool {
-	return contains(t, filepath.Join(folder, "*.go"), "\nfunc main()")
+	return contains(t, folder, "*.go", "\nfunc main()")
 }
 
-// contains reports whether any file that matches the pattern files contains text.
-func contains(t *testing.T, files, text string) bool {
-	found, err := filepath.Glob(files)
+// contains reports whether any file in folder whose name matches pattern contains text.
+func contains(t *testing.T, folder, pattern, text string) bool {
+	found, err := fs.Glob(os.DirFS(folder), pattern)
 	require.NoError(t, err)
 	for _, file := range found {
-		src, err := os.ReadFile(file)
+		src, err := os.ReadFile(filepath.Join(folder, file))
 		require.NoError(t, err)
 		if strings.Contains(string(src), text) {
 			return true

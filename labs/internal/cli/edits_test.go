@@ -37,7 +37,8 @@ func edits(t *testing.T, root string) map[string]func(*overlay.Overlay) error {
 	}
 	for _, l := range labs {
 		all["the start of lab "+l.ID] = func(o *overlay.Overlay) error { return l.Cut(o) }
-		donors, _ := filepath.Glob(filepath.Join(root, l.Folder, "alt_*.go"))
+		donors, err := l.Alternatives(root)
+		require.NoError(t, err)
 		for _, donor := range donors {
 			all[l.Folder+"/"+filepath.Base(donor)] = func(o *overlay.Overlay) error { return l.Graft(o, donor) }
 		}

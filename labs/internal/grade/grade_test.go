@@ -1,6 +1,7 @@
 package grade
 
 import (
+	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -115,10 +116,11 @@ func TestNoAllowedPackageStartsOrEndsProcesses(t *testing.T) {
 	}
 	processes := regexp.MustCompile(`"os/exec"|os\.Exit\(|os\.StartProcess\(|syscall\.(Fork)?Exec\(`)
 	for folder, file := range allowedIn {
-		sources, _ := filepath.Glob(filepath.Join(root, folder, "*.go"))
+		sources, _ := fs.Glob(os.DirFS(root), folder+"/*.go")
+		require.NotEmpty(t, sources, folder)
 		isTest := func(s string) bool { return strings.HasSuffix(s, "_test.go") }
 		for _, source := range slices.DeleteFunc(sources, isTest) {
-			code, err := os.ReadFile(source)
+			code, err := os.ReadFile(filepath.Join(root, source))
 			require.NoError(t, err)
 			assert.Empty(t, string(processes.Find(code)), "%s may import the package of %s", file, source)
 		}

@@ -15,6 +15,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"io/fs"
 	"maps"
 	"os"
 	"path"
@@ -113,14 +114,14 @@ type Questions struct {
 
 // Load reads all labs in the tree at root and returns them sorted by ID, which is the book's order.
 func Load(root string) ([]Lab, error) {
-	paths, err := filepath.Glob(filepath.Join(root, "labs", "*", "lab.json"))
+	paths, err := fs.Glob(os.DirFS(root), "labs/*/lab.json")
 	if err != nil {
 		return nil, fmt.Errorf("lab: %w", err)
 	}
 
 	var labs []Lab
 	for _, p := range paths {
-		l, err := Read(root, path.Join("labs", filepath.Base(filepath.Dir(p)), "lab.json"))
+		l, err := Read(root, p)
 		if err != nil {
 			return nil, err
 		}
@@ -239,16 +240,30 @@ func (l Lab) Files(root string) ([]File, error) {
 	return slices.SortedFunc(maps.Values(byPath), byName), nil
 }
 
+// Alternatives returns the paths of the lab's alternative solutions, which are the files alt_*.go in its
+// folder below root. It is an error if there are none.
+func (l Lab) Alternatives(root string) ([]string, error) {
+	paths, _ := fs.Glob(os.DirFS(root), l.Folder+"/alt_*.go") // the pattern is well-formed
+	if len(paths) == 0 {
+		return nil, fmt.Errorf("%s has no alternative solution in a file alt_*.go", l.Folder)
+	}
+
+	for i := range paths {
+		paths[i] = filepath.Join(root, paths[i])
+	}
+	return paths, nil
+}
+
 // fileOf returns the path of the file that declares f, relative to root.
 func fileOf(root string, f Function) (string, error) {
-	paths, err := filepath.Glob(filepath.Join(root, filepath.FromSlash(f.Package), "*.go"))
+	paths, err := fs.Glob(os.DirFS(root), path.Join(f.Package, "*.go"))
 	if err != nil {
 		return "", err
 	}
 
 	name := f.Func[strings.Index(f.Func, ".")+1:] // without the receiver
 	for _, p := range paths {
-		src, err := os.ReadFile(p)
+		src, err := os.ReadFile(filepath.Join(root, p))
 		if err != nil {
 			return "", err
 		}
@@ -262,7 +277,7 @@ func fileOf(root string, f Function) (string, error) {
 			return "", fmt.Errorf("%s: %w", p, err)
 		}
 		if slices.Contains(names, f.Func) {
-			return path.Join(f.Package, filepath.Base(p)), nil
+			return p, nil
 		}
 	}
 	return "", fmt.Errorf("%s does not declare %s", f.Package, f.Func)

@@ -9,6 +9,7 @@ import (
 	"go/token"
 	"io/fs"
 	"os"
+	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -125,12 +126,12 @@ func (v Verifier) unknown(known map[string]bool, text string) (wrong []string) {
 func (v Verifier) identifiers() (map[string]bool, error) {
 	names := map[string]bool{}
 	for _, p := range v.packages() {
-		files, err := filepath.Glob(filepath.Join(v.Root, filepath.FromSlash(p), "*.go"))
+		files, err := fs.Glob(os.DirFS(v.Root), path.Join(p, "*.go"))
 		if err != nil {
 			return nil, err
 		}
 		for _, file := range files {
-			tree, err := parser.ParseFile(token.NewFileSet(), file, nil, parser.SkipObjectResolution)
+			tree, err := parser.ParseFile(token.NewFileSet(), filepath.Join(v.Root, file), nil, parser.SkipObjectResolution)
 			if err != nil {
 				return nil, fmt.Errorf("verify: %w", err)
 			}

@@ -254,9 +254,9 @@ func (v Verifier) runTasks(ctx context.Context, o *overlay.Overlay) (map[string]
 // alternatives proves that the tests accept other correct solutions. It grades each alt_*.go file in the
 // lab's directory.
 func (v Verifier) alternatives(ctx context.Context) (string, error) {
-	donors, err := filepath.Glob(filepath.Join(v.Root, filepath.FromSlash(v.Lab.Folder), "alt_*.go"))
-	if err != nil || len(donors) == 0 {
-		return "", fmt.Errorf("%s has no alternative solution in a file alt_*.go (%v)", v.Lab.Folder, err)
+	donors, err := v.Lab.Alternatives(v.Root)
+	if err != nil {
+		return "", err
 	}
 
 	for _, donor := range donors {
