@@ -267,7 +267,7 @@ func (a *authedAction) HTTPRequest(endpoint url.URL) *http.Request {
 // Config configures a [Client]. Only Endpoints is required.
 type Config struct {
 	// Endpoints lists the members to connect to. Each is either a client URL (http://10.0.0.1:2379,
-	// https://…, unix:///run/etcd.sock, unixs://…) or just host:port.
+	// https://…, unix:///run/etcd.sock, unixs://…) or just host:port, where the host defaults to 127.0.0.1.
 	Endpoints []string
 
 	// Transport sends the requests, and supplies the TLS settings. It defaults to DefaultTransport. It

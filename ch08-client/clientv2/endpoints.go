@@ -54,6 +54,11 @@ func parseEndpoints(raw []string) ([]url.URL, error) {
 
 func parseEndpoint(s string) (*url.URL, error) {
 	if !strings.Contains(s, "://") {
+		// A port alone means this machine. Spell that out, because net/http would send a request
+		// without a host name to the proxy in HTTP_PROXY.
+		if strings.HasPrefix(s, ":") {
+			s = "127.0.0.1" + s
+		}
 		s = "http://" + s
 	}
 	u, err := url.Parse(s)

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	"golang.org/x/net/http/httpproxy"
 )
 
 func requirePinned(t *testing.T, raw ...string) *pinnedEndpoints {
@@ -52,6 +53,18 @@ func TestEndpointsAreParsed(t *testing.T) {
 	}
 	_, err := New(Config{})
 	require.Equal(t, ErrNoEndpoints, err)
+}
+
+// The test uses the package behind http.ProxyFromEnvironment, because that function reads the environment only once.
+func TestAPortAloneBypassesTheProxy(t *testing.T) {
+	proxyFor := (&httpproxy.Config{HTTPProxy: "proxy:1"}).ProxyFunc()
+	for raw, wantProxy := range map[string]bool{":2379": false, "[::1]:2379": false, "10.0.0.1:2379": true} {
+		endpoint, err := parseEndpoint(raw)
+		require.NoError(t, err)
+		proxy, err := proxyFor(endpoint)
+		require.NoError(t, err)
+		require.Equal(t, wantProxy, proxy != nil, raw)
+	}
 }
 
 // After each of these failures, a read is retried on the next endpoint. A write is retried only if no connection
