@@ -85,6 +85,7 @@ func reuse() (seen []string, err error) {
 	}
 	server.Start()
 	defer server.Close()
+	defer server.CloseClientConnections() // otherwise Close may wait for a handler whose response nobody reads
 
 	const requests = 10
 	for _, read := range []bool{true, false} {

@@ -21,6 +21,7 @@ import (
 	"go.uber.org/goleak"
 
 	"insideetcd/ch01-intro/support/memnet"
+	"insideetcd/ch01-intro/support/testenv"
 	"insideetcd/ch01-intro/support/testenv/testcert"
 )
 
@@ -387,10 +388,7 @@ func TestEachReadAndWriteHasATimeout(t *testing.T) {
 // Listen refuses a socket file that is in use, but replaces one that a dead process has left behind. It must
 // not replace an ordinary file, and must refuse an unknown scheme.
 func TestListenOnASocketFile(t *testing.T) {
-	dir, err := os.MkdirTemp("", "s") // the path of a socket is limited to about 100 bytes
-	require.NoError(t, err)
-	defer os.RemoveAll(dir)
-	path := filepath.Join(dir, "etcd.sock")
+	path := testenv.SocketPath(t)
 	left, err := net.Listen("unix", path)
 	require.NoError(t, err)
 	left.(*net.UnixListener).SetUnlinkOnClose(false)
@@ -400,7 +398,7 @@ func TestListenOnASocketFile(t *testing.T) {
 	l, err := Listen("unix", path)
 	require.NoError(t, err, "the socket file of a killed process is replaced")
 	require.NoError(t, l.Close())
-	notes := filepath.Join(dir, "notes")
+	notes := testenv.SocketPath(t)
 	require.NoError(t, os.WriteFile(notes, nil, 0o600))
 	_, err = Listen("unix", notes)
 	require.Error(t, err)

@@ -3,7 +3,7 @@ package transport
 import (
 	"net"
 	"net/http"
-	"os"
+	"runtime"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -40,10 +40,10 @@ func TestParsePeerURL(t *testing.T) {
 // In a URL with the scheme unix or unixs, "localhost:20001" is the name of a socket file in the current
 // directory. A request must reach the server through that file, with and without TLS.
 func TestRequestsOverSocketFiles(t *testing.T) {
-	dir, err := os.MkdirTemp("", "s") // the path of a socket is limited to about 100 bytes
-	require.NoError(t, err)
-	defer os.RemoveAll(dir)
-	t.Chdir(dir)
+	if runtime.GOOS == "windows" {
+		t.Skip("a peer's socket file is named HOST:PORT, and Windows allows no colon in a file's name")
+	}
+	t.Chdir(t.TempDir())
 	ca := testcert.NewCA(t, "ca")
 	cert, key := ca.Issue(t, testcert.Name{CN: "member", Hosts: []string{"localhost"}})
 	for _, scheme := range []string{"unix", "unixs"} {

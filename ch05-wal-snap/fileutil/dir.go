@@ -14,6 +14,18 @@ const (
 	PrivateFileMode os.FileMode = 0o600
 )
 
+// ReadDir is like [os.ReadDir], but if dir is an ordinary file, its error never matches [os.ErrNotExist].
+// On Windows the error of os.ReadDir does, so a caller would take the name for unused and replace the file.
+func ReadDir(dir string) ([]os.DirEntry, error) {
+	entries, err := os.ReadDir(dir)
+	if os.IsNotExist(err) {
+		if info, statErr := os.Stat(dir); statErr == nil && !info.IsDir() {
+			return nil, &os.PathError{Op: "open", Path: dir, Err: errors.New("not a directory")}
+		}
+	}
+	return entries, err
+}
+
 // isDirWriteable returns nil if files can be created in dir. The permission bits alone are not
 // enough to tell, so isDirWriteable creates a file and then removes that file.
 func isDirWriteable(fsys FS, dir string) error {

@@ -3,6 +3,7 @@ package fileutil
 import (
 	"io"
 	"os"
+	"syscall"
 )
 
 // FS is the part of a file system that the log and the snapshots use. [OS] is the real
@@ -72,7 +73,7 @@ func (osFS) TryLockFile(path string, flag int, perm os.FileMode) (File, error) {
 	return osFile{f}, nil
 }
 
-func (osFS) ReadDir(dir string) ([]os.DirEntry, error) { return os.ReadDir(dir) }
+func (osFS) ReadDir(dir string) ([]os.DirEntry, error) { return ReadDir(dir) }
 func (osFS) MkdirAll(dir string) error                 { return os.MkdirAll(dir, PrivateDirMode) }
 func (osFS) Rename(from, to string) error              { return os.Rename(from, to) }
 func (osFS) Remove(path string) error                  { return os.Remove(path) }
@@ -85,6 +86,9 @@ func (f osFile) Size() (int64, error) {
 	info, err := f.Stat()
 	if err != nil {
 		return 0, err
+	}
+	if info.IsDir() { // on Windows, it would otherwise pass for an empty file
+		return 0, &os.PathError{Op: "read", Path: f.Name(), Err: syscall.EISDIR}
 	}
 	return info.Size(), nil
 }

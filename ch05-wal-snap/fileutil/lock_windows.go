@@ -8,11 +8,12 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// lock takes a byte-range lock on the whole file. Windows locks are mandatory, so other handles can
-// then neither read nor write the file.
+// lock locks one byte far beyond the end of the file. Windows does not let other handles read locked bytes,
+// so a lock on the contents would keep tools from reading the log of a running member.
 func lock(f *os.File) error {
 	const flags = windows.LOCKFILE_EXCLUSIVE_LOCK | windows.LOCKFILE_FAIL_IMMEDIATELY
-	err := windows.LockFileEx(windows.Handle(f.Fd()), flags, 0, math.MaxUint32, math.MaxUint32, new(windows.Overlapped))
+	position := &windows.Overlapped{OffsetHigh: math.MaxInt32}
+	err := windows.LockFileEx(windows.Handle(f.Fd()), flags, 0, 1, 0, position)
 	if errors.Is(err, windows.ERROR_LOCK_VIOLATION) || errors.Is(err, windows.ERROR_IO_PENDING) {
 		return ErrLocked
 	}

@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 	"testing/iotest"
@@ -132,6 +133,9 @@ func (p purged) TryLockFile(path string, flag int, perm os.FileMode) (fileutil.F
 // If a purge removes a file after HoldDB has opened it but before HoldDB gets its lock, HoldDB must report the
 // database as missing. The test's file system makes that happen on every attempt to lock a file.
 func TestAFilePurgedWhileItIsLockedIsNotHeld(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("Windows cannot remove an open file")
+	}
 	s := NewOn(purged{fileutil.OS}, quiet, t.TempDir())
 	receive(t, s, 7)
 	_, err := s.HoldDB(7)

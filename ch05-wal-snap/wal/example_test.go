@@ -17,7 +17,7 @@ import (
 // exampleLog creates a log on an in-memory disk, with segments of only 400 bytes.
 func exampleLog() (wal.Config, *wal.WAL) {
 	c := wal.Config{FS: simdisk.New(1), Logger: slog.New(slog.DiscardHandler), SegmentBytes: 400}
-	w, err := c.Create("/wal", []byte("me"))
+	w, err := c.Create("wal", []byte("me"))
 	must(err)
 	return c, w
 }
@@ -38,7 +38,7 @@ func save(w *wal.WAL, term, commit, from, to uint64) {
 
 // names prints the names of the segments.
 func names(c wal.Config) {
-	entries, err := c.FS.ReadDir("/wal")
+	entries, err := c.FS.ReadDir("wal")
 	must(err)
 	for _, e := range entries {
 		if filepath.Ext(e.Name()) == ".wal" {
@@ -128,15 +128,15 @@ func ExampleWAL_segments() {
 	must(w.Close())
 	names(c)
 
-	oldest := "/wal/0000000000000000-0000000000000000.wal"
+	oldest := "wal/0000000000000000-0000000000000000.wal"
 	must(c.FS.Remove(oldest)) // as purging would
-	w, err := c.Open("/wal", walpb.Snapshot{Index: 9, Term: 1})
+	w, err := c.Open("wal", walpb.Snapshot{Index: 9, Term: 1})
 	must(err)
 	_, _, entries, err := w.ReadAll()
 	must(err)
 	fmt.Printf("from the snapshot at 9: entries %d to %d\n", entries[0].Index, entries[len(entries)-1].Index)
 	must(w.Close())
-	_, err = c.Open("/wal", walpb.Snapshot{})
+	_, err = c.Open("wal", walpb.Snapshot{})
 	fmt.Println("from the beginning:", err)
 	// Output:
 	// 0000000000000000-0000000000000000.wal
@@ -144,7 +144,7 @@ func ExampleWAL_segments() {
 	// 0000000000000002-000000000000000d.wal
 	// 0000000000000003-0000000000000013.wal
 	// from the snapshot at 9: entries 10 to 18
-	// from the beginning: wal: file not found: /wal begins at index 7, but index 0 is needed
+	// from the beginning: wal: file not found: wal begins at index 7, but index 0 is needed
 }
 
 // An entry overwrites any earlier entry with the same index, and all entries after that one (book §5.1.3).
@@ -154,7 +154,7 @@ func ExampleWAL_ReadAll() {
 	save(w, 1, 0, 1, 4)
 	save(w, 2, 1, 2, 3) // another leader
 	must(w.Close())
-	w, err := c.Open("/wal", walpb.Snapshot{})
+	w, err := c.Open("wal", walpb.Snapshot{})
 	must(err)
 	_, state, entries, err := w.ReadAll()
 	must(err)
@@ -173,11 +173,11 @@ func ExampleWAL_ReleaseLockTo() {
 	c, w := exampleLog()
 	save(w, 1, 29, 1, 30)
 	must(w.SaveSnapshot(walpb.Snapshot{Index: 25, Term: 1}))
-	removed, err := fileutil.PurgeOnce(c.FS, "/wal", ".wal", 1)
+	removed, err := fileutil.PurgeOnce(c.FS, "wal", ".wal", 1)
 	must(err)
 	fmt.Println("before:", len(removed), "removed")
 	must(w.ReleaseLockTo(25))
-	removed, err = fileutil.PurgeOnce(c.FS, "/wal", ".wal", 1)
+	removed, err = fileutil.PurgeOnce(c.FS, "wal", ".wal", 1)
 	must(err)
 	fmt.Println("after:", len(removed), "removed; left:")
 	names(c)

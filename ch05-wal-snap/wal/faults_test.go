@@ -31,13 +31,13 @@ var (
 // acknowledged. After every restart, the log must contain all acknowledged records and no record that
 // was never written.
 //
-//	go test ./ch05-wal-snap/wal -run RandomFaults -wal.from 4711 -wal.seeds 1 -v
+//	go test ./ch05-wal-snap/wal -run RandomFaults --wal.from 4711 --wal.seeds 1 -v
 func TestRandomFaults(t *testing.T) {
 	begun, lastReport := time.Now(), time.Now()
 	total, seed := map[string]int{}, *faultFrom
 	for ; seed < *faultFrom+*faultSeeds && time.Since(begun) < *faultLimit; seed++ {
 		if !t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) { newFaultRun(t, seed, total).run() }) {
-			t.Fatalf("again: go test ./ch05-wal-snap/wal -run RandomFaults -wal.from %d -wal.seeds 1 -v", seed)
+			t.Fatalf("again: go test ./ch05-wal-snap/wal -run RandomFaults --wal.from %d --wal.seeds 1 -v", seed)
 		}
 		if time.Since(lastReport) > 10*time.Second {
 			lastReport = time.Now()

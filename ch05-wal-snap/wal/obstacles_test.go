@@ -135,7 +135,7 @@ func TestAFullDiskLosesNothingAcknowledged(t *testing.T) {
 			}
 		}
 		require.ErrorIs(t, err, syscall.ENOSPC)
-		require.ErrorContains(t, err, testDir)
+		require.ErrorContains(t, err, filepath.FromSlash(testDir))
 		if w != nil {
 			require.ErrorIs(t, w.Save(raftpb.HardState{}, []raftpb.Entry{entry(99, 1)}), syscall.ENOSPC,
 				"invariant 2: the sync is not repeated")

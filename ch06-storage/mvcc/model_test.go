@@ -38,7 +38,7 @@ func TestStoreAgreesWithModel(t *testing.T) {
 				_, d := runOnStore(t, steps, o)
 				return d
 			})
-			t.Fatalf("store and model differ after %d steps of seed %d:\n%s\nreplay: go test ./ch06-storage/mvcc -run '^%s$' -model.seed=%d -model.histories=1 -model.steps=%d",
+			t.Fatalf("store and model differ after %d steps of seed %d:\n%s\nreplay: go test ./ch06-storage/mvcc -run \"^%s$\" --model.seed=%d --model.histories=1 --model.steps=%d",
 				len(steps), seed, diverged, t.Name(), seed, *modelSteps)
 		}
 	}

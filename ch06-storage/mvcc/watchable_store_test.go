@@ -507,10 +507,10 @@ func TestTheMemoryOfAStreamIsBounded(t *testing.T) {
 func TestAReadContinuesAfterARestore(t *testing.T) {
 	s := newWatched(t)
 	s.put("a", "1")
+	s.WatchableStore.Commit()
 	txn := s.Read()
 	require.True(t, txn.(*storeTxnRead).pinned, "a backend is closed only after its last reader has left")
 	old := s.b
-	s.WatchableStore.Commit()
 	s.b = openBackend(t, copyFile(t, s.path))
 	require.NoError(t, s.Restore(s.b))
 	closed := make(chan error)

@@ -106,7 +106,7 @@ func newHistory(t *testing.T, seed uint64) *history {
 
 // agree compares two results; a failure prints all operations before it.
 func (h *history) agree(want, got string) {
-	require.JSONEq(h, want, got, "replay: go test ./ch06-storage/v2store -run TestTreeAgreesWithModel -v2.seed=%d -v2.histories=1\n%s", h.seed, h.trace)
+	require.JSONEq(h, want, got, "replay: go test ./ch06-storage/v2store -run TestTreeAgreesWithModel --v2.seed=%d --v2.histories=1\n%s", h.seed, h.trace)
 }
 
 func (h *history) step() {

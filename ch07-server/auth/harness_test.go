@@ -38,7 +38,8 @@ func startMember(t testing.TB, path string) *member {
 	var err error
 	m.be, err = backend.Open(backend.Config{Path: path, Logger: quiet})
 	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, m.be.Close()) })
+	opened := m.be // some tests replace m.be
+	t.Cleanup(func() { require.NoError(t, opened.Close()) })
 	m.Store, err = NewStore(quiet, m, m.tokens, MinBcryptCost)
 	require.NoError(t, err)
 	m.index = m.be.ConsistentIndex()

@@ -10,11 +10,12 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
-	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
 	"time"
+
+	"insideetcd/ch01-intro/support/testenv"
 
 	"github.com/stretchr/testify/require"
 )
@@ -146,7 +147,7 @@ func endless(w http.ResponseWriter, _ *http.Request) {
 func TestAWriteWithoutConnectionIsRetried(t *testing.T) {
 	healthyOne := newMember(t, healthy)
 	cutsHandshakes := newMember(t, healthy) // does not speak TLS
-	c := open(t, Config{}, "127.0.0.1:1", "unix://"+filepath.Join(t.TempDir(), "none"),
+	c := open(t, Config{}, "127.0.0.1:1", "unix://"+testenv.SocketPath(t),
 		strings.Replace(cutsHandshakes.URL, "http", "https", 1), healthyOne.URL)
 	_, err := NewKeysAPI(c).Set(soon(t), "k", "v", nil)
 	require.NoError(t, err)
@@ -270,9 +271,8 @@ func TestRedirects(t *testing.T) {
 	require.True(t, mayHavePassword(plain, secure))
 }
 
-// The client can use https, provided that its transport trusts the certificate. It can also use a Unix socket,
-// on which it sends "localhost" as the host name.
-func TestTLSAndUnixSockets(t *testing.T) {
+// The client can use https, provided that its transport trusts the certificate.
+func TestTLS(t *testing.T) {
 	secure := httptest.NewTLSServer(http.HandlerFunc(healthy))
 	defer secure.Close()
 	trusting := secure.Client().Transport.(*http.Transport).Clone()
@@ -281,8 +281,11 @@ func TestTLSAndUnixSockets(t *testing.T) {
 	require.NoError(t, err)
 	_, err = NewKeysAPI(open(t, Config{}, secure.URL)).Get(soon(t), "k", nil)
 	require.ErrorContains(t, err, "certificate")
+}
 
-	path := filepath.Join(t.TempDir(), "etcd.sock")
+// On a Unix socket, the client sends "localhost" as the host name.
+func TestRequestsOverAUnixSocket(t *testing.T) {
+	path := testenv.SocketPath(t)
 	l, err := net.Listen("unix", path)
 	require.NoError(t, err)
 	host := make(chan string, 2)

@@ -66,6 +66,10 @@ type testCluster struct {
 }
 
 func newTestCluster(t *testing.T) testCluster {
+	// The first call of TempDir schedules the removal of all the test's directories. Cleanups run in reverse
+	// order, so this call makes sure that the members have closed their files by then.
+	t.TempDir()
+
 	c := testCluster{servertest.New(), t, map[string]*etcdserver.EtcdServer{}}
 	t.Cleanup(func() {
 		c.Close()

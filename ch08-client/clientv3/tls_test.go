@@ -242,10 +242,7 @@ func TestAClientPresentsItsCertificate(t *testing.T) {
 
 func TestTLSOverAUnixSocket(t *testing.T) {
 	ca := newAuthority(t)
-	dir, err := os.MkdirTemp("", "etcd") // The path of a socket is limited to about 100 bytes.
-	require.NoError(t, err)
-	t.Cleanup(func() { _ = os.RemoveAll(dir) })
-	path := filepath.Join(dir, "s")
+	path := testenv.SocketPath(t)
 	l, err := net.Listen("unix", path)
 	require.NoError(t, err)
 	serveTLS(t, l, &tls.Config{Certificates: []tls.Certificate{ca.certificate("localhost")}})

@@ -334,7 +334,7 @@ func explainHandshake(err error) (Step, error) {
 		cert := unverified.UnverifiedCertificates[0]
 		return StepTLS, fmt.Errorf("%w (the server's certificate is for %q, issued by %q)",
 			unverified.Err, cert.Subject, cert.Issuer)
-	case errors.As(err, &noTLS), errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET):
+	case errors.As(err, &noTLS), errors.Is(err, io.EOF), isReset(err):
 		return StepTLS, ErrNoTLS
 	case strings.Contains(err.Error(), "no application protocol"),
 		strings.Contains(err.Error(), "missing selected ALPN"):
@@ -343,6 +343,13 @@ func explainHandshake(err error) (Step, error) {
 		return StepTLS, alert
 	}
 	return StepTLS, err
+}
+
+// isReset reports whether err means that the server has reset the connection.
+func isReset(err error) bool {
+	// Instead of ECONNRESET, Windows returns WSAECONNABORTED or WSAECONNRESET.
+	const windowsAborted, windowsReset = syscall.Errno(10053), syscall.Errno(10054)
+	return errors.Is(err, syscall.ECONNRESET) || errors.Is(err, windowsAborted) || errors.Is(err, windowsReset)
 }
 
 // alertOf returns an error that says whose certificate is to blame if err is a TLS alert from the server,

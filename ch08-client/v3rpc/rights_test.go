@@ -196,7 +196,7 @@ func (h *rightsHistory) logStep(format string, args ...any) {
 // fail prints the end of the history, and the command to repeat it.
 func (h *rightsHistory) fail(format string, args ...any) {
 	h.t.Helper()
-	h.t.Fatalf("permissions must be linearizable: %s\nm%d is late. The history ends with:\n  %s\nto replay: go test ./ch08-client/v3rpc -run TestPermissionsAreLinearizable -rights.seed=%d",
+	h.t.Fatalf("permissions must be linearizable: %s\nm%d is late. The history ends with:\n  %s\nto replay: go test ./ch08-client/v3rpc -run TestPermissionsAreLinearizable --rights.seed=%d",
 		fmt.Sprintf(format, args...), h.c.late, strings.Join(h.steps[max(0, len(h.steps)-8):], "\n  "), h.seed)
 }
 

@@ -24,6 +24,7 @@ func TestTheReleaseArchiveHasEveryFileThatThePagesLinkTo(t *testing.T) {
 	for _, pattern := range findIn(t, "goreleaser.yml", `src: final/deploy/(\S+),`) {
 		files, err := filepath.Glob(pattern)
 		require.NoError(t, err)
+		require.NotEmpty(t, files, pattern)
 		archived = append(archived, files...)
 	}
 	for _, name := range []string{"README.md", "RUNBOOK.md", "KUBERNETES.md"} {

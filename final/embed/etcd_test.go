@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"sync"
 	"testing"
@@ -25,6 +26,7 @@ import (
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch01-intro/api/mvccpb"
+	"insideetcd/ch01-intro/support/testenv"
 	"insideetcd/ch01-intro/support/testenv/loopback"
 	"insideetcd/ch01-intro/version"
 	"insideetcd/ch08-client/v3rpc/codec"
@@ -325,7 +327,11 @@ func TestOverlappingListenURLs(t *testing.T) {
 	defer other.Close()
 	cfg := config(t.TempDir())
 	t.Chdir(t.TempDir())
-	cfg.ListenPeerUrls, cfg.ListenClientUrls = mustURLs("unix://peers:"+port), mustURLs(byAddress)
+	peers := "unix://peers:" + port
+	if runtime.GOOS == "windows" { // which allows no colon in a file's name
+		peers = "http://127.0.0.2:" + port
+	}
+	cfg.ListenPeerUrls, cfg.ListenClientUrls = mustURLs(peers), mustURLs(byAddress)
 	_, err = StartEtcd(cfg)
 	require.ErrorContains(t, err, "stop the process that uses it")
 }
@@ -555,7 +561,7 @@ func TestAnUnusableDataDirectoryIsRefused(t *testing.T) {
 // dead process has left behind.
 func TestSocketFiles(t *testing.T) {
 	cfg := config(t.TempDir())
-	socket := filepath.Join(t.TempDir(), "s")
+	socket := testenv.SocketPath(t)
 	cfg.ListenClientUrls = mustURLs("unix://" + socket)
 	e := running(t, cfg)
 	_, err := StartEtcd(cfg)

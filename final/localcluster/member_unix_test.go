@@ -26,17 +26,3 @@ func TestAStoppingMemberRestartsOnlyAfterItHasExited(t *testing.T) {
 	require.Equal(t, Running, m.State())
 	m.Kill()
 }
-
-// The process writes a line in two pieces, a Windows line ending, an empty line, and a last line without a newline.
-// The empty line is dropped, and the others must arrive whole.
-func TestOutputArrivesInWholeLines(t *testing.T) {
-	var lines []string
-	collect := func(_, line string) { lines = append(lines, line) }
-	m := &Member{Name: "m1", proxy: &proxy{}, output: collect, Command: []string{
-		"/bin/sh", "-c", `printf 'one\ntw'; sleep 0.05; printf 'o\r\n\nunfinished'`,
-	}}
-	require.NoError(t, m.Start())
-	require.Equal(t, "exit status 0", m.ExitStatus())
-	require.Equal(t, Ended, m.State())
-	require.Equal(t, []string{"one", "two", "unfinished"}, lines)
-}

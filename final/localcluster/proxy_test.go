@@ -12,12 +12,9 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-	"go.uber.org/goleak"
 
 	"insideetcd/ch01-intro/ids"
 )
-
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // echo starts a server that returns what it receives, and returns its address.
 func echo(t *testing.T) string {

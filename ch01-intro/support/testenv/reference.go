@@ -40,6 +40,8 @@ func Long(t T) {
 type T interface {
 	Helper()
 	Cleanup(func())
+	TempDir() string
+	Chdir(dir string)
 	Failed() bool
 	Logf(format string, args ...any)
 	Skipf(format string, args ...any)

@@ -83,7 +83,7 @@ func (s *Server) StartUntil(ready func(context.Context) error) error {
 		if err == nil {
 			err = s.Await(ready)
 		}
-		if err == nil || attempt == 4 || !strings.Contains(err.Error(), "address already in use") {
+		if err == nil || attempt == 4 || !strings.Contains(err.Error(), ": bind: ") {
 			return err
 		}
 		if err := s.changePorts(); err != nil {

@@ -47,7 +47,7 @@ func WriteCase(file string, engine sim.Engine, c sim.Case) (command string, err 
 	if err == nil {
 		err = os.WriteFile(file, text, 0o644)
 	}
-	if strings.Contains(file, " ") {
+	if strings.ContainsAny(file, " []()'&") {
 		file = `"` + file + `"`
 	}
 	return "go run ./final/cmd/companion -open " + file, err

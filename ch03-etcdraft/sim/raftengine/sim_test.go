@@ -19,7 +19,7 @@ var (
 // TestSeeds runs raft in the simulator from chapter 2, which checks the invariants. Each cluster has
 // three to five members, and a node gets new random limits every time it starts.
 //
-//	go test ./ch03-etcdraft/sim/raftengine -run Seeds -raft.from 4711 -raft.seeds 1 -v
+//	go test ./ch03-etcdraft/sim/raftengine -run Seeds --raft.from 4711 --raft.seeds 1 -v
 func TestSeeds(t *testing.T) {
 	var total sim.Stats
 	engine := Engine{Tune: DrawLimits}
@@ -28,7 +28,7 @@ func TestSeeds(t *testing.T) {
 		r, err := sim.Run(engine, sim.DrawFor(engine, nodes, seed))
 		require.NoError(t, err)
 		if r.Failure != nil {
-			t.Fatalf("%v\n%d members; again: go test ./ch03-etcdraft/sim/raftengine -run Seeds -raft.from %d -raft.seeds 1\n%+v",
+			t.Fatalf("%v\n%d members; again: go test ./ch03-etcdraft/sim/raftengine -run Seeds --raft.from %d --raft.seeds 1\n%+v",
 				r.Failure, nodes, seed, r.Case.Rates)
 		}
 		total.Add(r.Stats)

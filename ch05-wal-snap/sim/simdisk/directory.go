@@ -76,7 +76,9 @@ func (t *directory) eachFile(f func(*content)) {
 	}
 }
 
+// split returns the elements of a path. A disk has a single root, so a drive letter is ignored.
 func split(path string) []string {
+	path = strings.TrimPrefix(path, filepath.VolumeName(path))
 	return strings.FieldsFunc(filepath.Clean(path), func(r rune) bool { return r == filepath.Separator })
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"syscall"
 	"testing"
 
@@ -261,7 +262,7 @@ func TestBehavesAsAFileSystem(t *testing.T) {
 	b := newBench(t, 1)
 	_, err := b.OpenFile("/d/none", os.O_RDONLY, 0)
 	require.ErrorIs(t, err, os.ErrNotExist)
-	require.ErrorContains(t, err, "/d/none")
+	require.ErrorContains(t, err, filepath.FromSlash("/d/none"))
 	_, err = b.OpenFile("/d", os.O_RDONLY, 0)
 	require.Error(t, err)
 	_, err = b.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0)

@@ -20,7 +20,7 @@ var repeatedSeeds = flag.Int("wal.again", 4, "how many seeds of each simulator t
 // A seed that fails must fail again on any machine and at any time, so a run must not depend on how
 // goroutines are scheduled. This test repeats some runs while all processors are busy.
 //
-//	go test ./ch05-wal-snap/sim/simlog -run Busy -wal.again 1000
+//	go test ./ch05-wal-snap/sim/simlog -run Busy --wal.again 1000
 func TestTheSameSeedGivesTheSameRunOnABusyProcessor(t *testing.T) {
 	testenv.Long(t)
 	production := raftengine.Engine{Tune: raftengine.DrawLimits}

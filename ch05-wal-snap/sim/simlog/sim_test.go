@@ -22,7 +22,7 @@ var (
 
 // TestSeeds runs the raft of chapter 3 on the real log and checks the simulator's invariants.
 //
-//	go test ./ch05-wal-snap/sim/simlog -run Seeds -wal.from 4711 -wal.seeds 1 -v
+//	go test ./ch05-wal-snap/sim/simlog -run Seeds --wal.from 4711 --wal.seeds 1 -v
 func TestSeeds(t *testing.T) {
 	var counts Counts
 	engine := On(raftengine.Engine{Tune: raftengine.DrawLimits}, &counts)
@@ -33,7 +33,7 @@ func TestSeeds(t *testing.T) {
 		r, err := sim.Run(engine, sim.DrawFor(engine, nodes, seed))
 		require.NoError(t, err)
 		if r.Failure != nil {
-			t.Fatalf("%v\n%d members; again: go test ./ch05-wal-snap/sim/simlog -run Seeds -wal.from %d -wal.seeds 1\n%+v", r.Failure, nodes, seed, r.Case.Rates)
+			t.Fatalf("%v\n%d members; again: go test ./ch05-wal-snap/sim/simlog -run Seeds --wal.from %d --wal.seeds 1\n%+v", r.Failure, nodes, seed, r.Case.Rates)
 		}
 		total.Add(r.Stats)
 		if time.Since(lastReport) > 10*time.Second {

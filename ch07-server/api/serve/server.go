@@ -165,6 +165,9 @@ func (s *Server) Stop() {
 	s.wait()
 }
 
+// windowsAddrInUse is WSAEADDRINUSE, which Windows returns instead of EADDRINUSE.
+const windowsAddrInUse = syscall.Errno(10048)
+
 // Listen opens a TCP listener for http://HOST:PORT, or a Unix socket for unix://PATH. It treats
 // https and unixs the same way, and leaves it to the caller to add TLS. Listening is separate from
 // serving so that a port that is already in use is detected before anything is written to disk.
@@ -177,7 +180,7 @@ func Listen(u url.URL) (net.Listener, error) {
 	switch {
 	case err == nil:
 		return l, nil
-	case errors.Is(err, syscall.EADDRINUSE):
+	case errors.Is(err, syscall.EADDRINUSE), errors.Is(err, windowsAddrInUse):
 		return nil, fmt.Errorf("cannot listen on %s: %w; stop the process that uses it or choose another URL",
 			u.String(), err)
 	}

@@ -9,7 +9,6 @@ import (
 	"net/http"
 	"net/url"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -21,6 +20,7 @@ import (
 	"google.golang.org/grpc/health"
 	healthpb "google.golang.org/grpc/health/grpc_health_v1"
 
+	"insideetcd/ch01-intro/support/testenv"
 	"insideetcd/ch01-intro/support/testenv/testcert"
 	"insideetcd/ch04-rafthttp/transport"
 )
@@ -235,14 +235,18 @@ func TestListen(t *testing.T) {
 	defer l.Close()
 	_, err = Listen(parse("http://" + l.Addr().String()))
 	require.ErrorContains(t, err, "cannot listen on http://"+l.Addr().String())
+	require.ErrorContains(t, err, "stop the process that uses it")
 
 	_, err = Listen(parse("ftp://127.0.0.1:0"))
 	require.ErrorContains(t, err, `scheme "ftp" is not supported`)
+}
 
-	socket := filepath.Join(t.TempDir(), "s")
-	u, err := Listen(parse("unix://" + socket))
+func TestListenOnAUnixSocket(t *testing.T) {
+	socket, err := url.Parse("unix://" + testenv.SocketPath(t))
 	require.NoError(t, err)
-	defer u.Close()
-	_, err = Listen(parse("unix://" + socket))
+	l, err := Listen(*socket)
+	require.NoError(t, err)
+	defer l.Close()
+	_, err = Listen(*socket)
 	require.ErrorContains(t, err, "in use")
 }

@@ -5,7 +5,6 @@ import (
 	"encoding/xml"
 	"io"
 	"os"
-	"os/exec"
 	"strings"
 	"testing"
 
@@ -100,6 +99,7 @@ func TestCompareRealServers(t *testing.T) {
 	testenv.Long(t)
 	etcd, dir := testenv.Reference(t), t.TempDir()
 	t.Setenv("TMPDIR", dir)
+	t.Setenv("TMP", dir) // for Windows
 	var out, log bytes.Buffer
 	cmd := command()
 	cmd.SetArgs([]string{
@@ -119,14 +119,12 @@ func TestCompareRealServers(t *testing.T) {
 }
 
 func TestCompareSaysWhyAServerDidNotStart(t *testing.T) {
-	falseProgram, err := exec.LookPath("false")
-	if err != nil {
-		t.Skip("this system has no program named false")
-	}
+	const notAServer = "go" // exits when it sees the flags of etcd
 	dir := t.TempDir()
 	t.Setenv("TMPDIR", dir)
+	t.Setenv("TMP", dir) // for Windows
 	cmd := command()
-	cmd.SetArgs([]string{"compare", "put", "--ours", falseProgram, "--reference", falseProgram})
+	cmd.SetArgs([]string{"compare", "put", "--ours", notAServer, "--reference", notAServer})
 	cmd.SetOut(new(bytes.Buffer))
 	cmd.SetErr(new(bytes.Buffer))
 	require.ErrorContains(t, cmd.ExecuteContext(t.Context()), "ended before it was ready")

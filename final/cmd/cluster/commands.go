@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"regexp"
+	"runtime"
 	"strconv"
 	"strings"
 	"sync"
@@ -221,6 +222,9 @@ func (c *controller) act(ctx context.Context, name, action string) (result lang.
 		m.Kill()
 	case "stop":
 		m.Stop()
+		if runtime.GOOS == "windows" {
+			return killedInstead, nil
+		}
 	case "restart":
 		m.Stop()
 		err = m.Start()

@@ -333,11 +333,13 @@ func TestInvalidFlagsAreRefused(t *testing.T) {
 
 // fakeEtcd returns a program that only prints the given version.
 func fakeEtcd(t *testing.T, version string) string {
-	if runtime.GOOS == "windows" {
-		t.Skip("the program is a shell script")
-	}
 	path := filepath.Join(t.TempDir(), "etcd-"+version)
-	require.NoError(t, os.WriteFile(path, []byte("#!/bin/sh\necho 'etcd Version: "+version+"'\n"), 0o700))
+	script := "#!/bin/sh\necho etcd Version: " + version
+	if runtime.GOOS == "windows" {
+		path += ".bat"
+		script = "@echo etcd Version: " + version
+	}
+	require.NoError(t, os.WriteFile(path, []byte(script+"\n"), 0o700))
 	return path
 }
 

@@ -19,6 +19,7 @@ func startStorm(t *testing.T, ctx context.Context, args ...string) (*program, ch
 	dir := t.TempDir()
 	t.Chdir(dir)
 	t.Setenv("TMPDIR", dir)
+	t.Setenv("TMP", dir) // for Windows
 	c, status := &program{t: t}, make(chan int, 1)
 	go func() { status <- runStorm(ctx, append([]string{"-lang", "en", "-seed", "1"}, args...), c) }()
 	return c, status

@@ -22,7 +22,9 @@ In another terminal, with this etcdctl or any other:
 
   %[4]s ./final/cmd/etcdctl --endpoints %[2]s put hello world
 
-In scripts: curl -X POST %[3]smembers/m1/kill
+In scripts (on Windows, write curl.exe):
+
+  curl --noproxy 127.0.0.1 -X POST %[3]smembers/m1/kill
 `,
 		ZH: `
 叢集已經啟動。用瀏覽器觀察它、製造故障、閱讀程式碼：
@@ -37,7 +39,9 @@ In scripts: curl -X POST %[3]smembers/m1/kill
 
   %[4]s ./final/cmd/etcdctl --endpoints %[2]s put hello world
 
-在腳本中使用：curl -X POST %[3]smembers/m1/kill
+在腳本中使用（Windows上要寫成curl.exe）：
+
+  curl --noproxy 127.0.0.1 -X POST %[3]smembers/m1/kill
 `,
 	}
 	help = lang.Text{
@@ -47,7 +51,7 @@ In scripts: curl -X POST %[3]smembers/m1/kill
   txn ...    txn if val("a") = "1" then put a 2 else get a
   m2 get a   send a request to member 2 instead of the leader
   k          kill the leader, as in a crash; k1 kills member 1
-  s, s1      shut down the leader, or member 1, cleanly
+  s, s1      shut down the leader, or member 1, cleanly (Windows kills it)
   r, r1      restart a stopped member, or member 1
   p, p1      disconnect the leader, or member 1, from the other members
   h, h1      reconnect a disconnected member, or member 1
@@ -62,7 +66,7 @@ In scripts: curl -X POST %[3]smembers/m1/kill
   txn ...    交易：txn if val("a") = "1" then put a 2 else get a
   m2 get a   把請求送給成員2，而不是Leader
   k          強制結束Leader，就像當機一樣；k1強制結束成員1
-  s, s1      正常停止Leader；s1停止成員1
+  s, s1      正常停止Leader；s1停止成員1（在Windows上是強制結束）
   r, r1      重新啟動已停止的成員；r1指定成員1
   p, p1      斷開Leader與其他成員的連線；p1指定成員1
   h, h1      恢復已斷線成員的連線；h1指定成員1
@@ -84,6 +88,10 @@ In scripts: curl -X POST %[3]smembers/m1/kill
 	hint = lang.Text{
 		EN: "k kill the leader  r restart  put a 1  get a  status  help",
 		ZH: "k 強制結束Leader  r 重新啟動  put a 1  get a  status  help",
+	}
+	killedInstead = lang.Text{
+		EN: "%s was killed, because Windows has no signal for a clean shutdown. To see one, run the cluster in WSL.",
+		ZH: "Windows沒有讓行程正常停止的訊號，所以%s被強制結束了。想觀察正常停止，可以在WSL中執行叢集。",
 	}
 	noDefault = lang.Text{
 		EN: "There is no member that %q applies to right now. Type status, or add a member's number.",

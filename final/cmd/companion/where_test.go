@@ -40,5 +40,6 @@ func TestWhere(t *testing.T) {
 	}
 	var out strings.Builder
 	require.Equal(t, 1, where(os.DirFS("."), []string{"maybeCommit"}, &out, &out))
-	require.Contains(t, out.String(), "run this in the top folder")
+	unfolded := strings.Join(strings.Fields(out.String()), " ")
+	require.Contains(t, unfolded, "run this in the top folder")
 }

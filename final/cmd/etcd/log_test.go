@@ -8,13 +8,14 @@ import (
 	"log/slog"
 	"net"
 	"net/url"
-	"path/filepath"
 	"regexp"
+	"runtime"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"insideetcd/ch01-intro/support/testenv"
 	"insideetcd/final/embed/zaplog"
 )
 
@@ -93,7 +94,10 @@ func TestTheFinalErrorIsWrittenOnce(t *testing.T) {
 // Each log line is sent to systemd's journal with the syslog priority of its level: 3 for an error, 4 for a
 // warning and 6 for information. If the journal's socket is missing, the error tells the operator what to do.
 func TestTheJournalReceivesTheLevel(t *testing.T) {
-	socket := filepath.Join(t.TempDir(), "journal")
+	if runtime.GOOS == "windows" {
+		t.Skip("Windows has neither systemd's journal nor Unix sockets for datagrams")
+	}
+	socket := testenv.SocketPath(t)
 	l, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: socket, Net: "unixgram"})
 	require.NoError(t, err)
 	defer l.Close()

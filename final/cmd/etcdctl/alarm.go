@@ -73,7 +73,7 @@ func (e *alarmedError) hints() (lines []string) {
 		switch a.Alarm {
 		case pb.AlarmType_NOSPACE:
 			lines = append(lines, fmt.Sprintf("a database has reached --quota-backend-bytes, so writes are rejected → "+
-				"etcdctl compaction %d && etcdctl defrag --cluster && etcdctl alarm disarm", e.revision))
+				"etcdctl compaction %d; etcdctl defrag --cluster; etcdctl alarm disarm", e.revision))
 		case pb.AlarmType_CORRUPT:
 			lines = append(lines, compareHashes)
 		}

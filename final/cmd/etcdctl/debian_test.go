@@ -25,7 +25,7 @@ func needDebian(t *testing.T) {
 func buildOurs(t *testing.T) string {
 	t.Helper()
 	testenv.Long(t)
-	binary := filepath.Join(t.TempDir(), "etcdctl")
+	binary := filepath.Join(t.TempDir(), "etcdctl.exe")
 	out, err := exec.Command("go", "build", "-o", binary, ".").CombinedOutput()
 	require.NoError(t, err, "%s", out)
 	return binary

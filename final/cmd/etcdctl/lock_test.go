@@ -1,6 +1,7 @@
 package main
 
 import (
+	"flag"
 	"os"
 	"os/signal"
 	"path/filepath"
@@ -15,6 +16,21 @@ import (
 	"insideetcd/ch08-client/clientv3"
 	"insideetcd/ch08-client/v3rpc/v3rpctest"
 )
+
+// The test binary also serves as the program that the lock command runs, because not every system has a shell.
+func TestMain(m *testing.M) {
+	flag.Parse()
+	switch flag.Arg(0) {
+	case "exit-with-42":
+		os.Exit(42)
+	case "wait-for-file":
+		for _, err := os.Stat(flag.Arg(1)); err != nil; _, err = os.Stat(flag.Arg(1)) {
+			time.Sleep(10 * time.Millisecond)
+		}
+	default:
+		m.Run()
+	}
+}
 
 // The lock and elect commands print a hint once they have waited for a second. A command that has failed
 // is no longer waiting, so it must not print the hint.
@@ -55,15 +71,14 @@ func TestLockFailsIfTheLeaseEndsWhileTheProgramRuns(t *testing.T) {
 		assert.NoError(t, os.WriteFile(done, nil, 0o600))
 	}()
 
-	waitForFile := `until [ -e "$0" ]; do sleep 0.01; done`
-	failure := warns(t, exitError, "--endpoints", member, "lock", "job", "--", "sh", "-c", waitForFile, done)
+	failure := warns(t, exitError, "--endpoints", member, "lock", "job", "--", os.Args[0], "wait-for-file", done)
 	require.Contains(t, failure, "the lease ended early")
 }
 
 // As in etcdctl 3.5 and later, a script gets the exit status of its program. The lock is released anyway.
 func TestLockExitsWithTheStatusOfItsProgram(t *testing.T) {
 	member := v3rpctest.Start(t)
-	warns(t, 42, "--endpoints", member, "lock", "job", "--", "sh", "-c", "exit 42")
+	warns(t, 42, "--endpoints", member, "lock", "job", "--", os.Args[0], "exit-with-42")
 	warns(t, exitError, "--endpoints", member, "lock", "job", "--", "no-such-program")
 	require.Empty(t, prints(t, exitSuccess, "--endpoints", member, "get", "--prefix", "job"))
 }

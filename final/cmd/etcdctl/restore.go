@@ -154,7 +154,7 @@ func (f *restoreFlags) resolve() error {
 // isNotEmpty reports whether path exists and is anything other than an empty directory. Restoring
 // into an empty directory is allowed, because it may be the mount point of a new disk.
 func isNotEmpty(path string) bool {
-	entries, err := os.ReadDir(path)
+	entries, err := fileutil.ReadDir(path)
 	if err != nil {
 		return !os.IsNotExist(err)
 	}

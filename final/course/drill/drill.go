@@ -199,6 +199,10 @@ for name in $(env | sed -n 's/^\(ETCDCTL_[A-Z_]*\)=.*/\1/p'); do unset $name; do
 [ ! -e pki ] || export ETCDCTL_CACERT="$PWD/pki/ca.crt"
 PS1="(drill) ${PS1#(drill) }"
 
+# Let zsh accept the comments in a pasted solution, and keep curl from using a proxy for the members.
+[ -z "${ZSH_VERSION-}" ] || setopt interactive_comments
+export no_proxy="127.0.0.1,${no_proxy:-${NO_PROXY-}}"
+
 # The URLs for clients, as in: etcdctl --endpoints $ALL endpoint health
 # Without that flag, etcdctl asks m1.
 export M1=%s M2=%s M3=%s

@@ -39,7 +39,7 @@ var accountOptions = Options{Flags: []string{"--bcrypt-cost", "4"}, FixedIdentit
 // passwords. Then each server continues with the other's data directory, and then with its own
 // again.
 //
-//	go test ./final/test/e2e -run Accounts -v -accounts.histories 10
+//	go test ./final/test/e2e -run Accounts -v --accounts.histories 10
 func TestAccountsAreSwapped(t *testing.T) {
 	t.Parallel()
 	programs := [2]string{reference(t), ours(t)}

@@ -1,7 +1,10 @@
 package e2e
 
 import (
+	"bufio"
 	"context"
+	"fmt"
+	"os"
 	"os/exec"
 	"testing"
 
@@ -11,10 +14,33 @@ import (
 	"insideetcd/ch01-intro/api/mvccpb"
 )
 
-// startShell runs a shell script and returns a conversation with it.
-func startShell(t *testing.T, script string) *conversation {
+// partners holds the programs that the tests in this file converse with. TestMain runs the one that is named on
+// the command line. Each returns its exit status.
+var partners = map[string]func() int{
+	"echo": func() int {
+		for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
+			fmt.Printf("<%s>\n", lines.Text())
+		}
+		fmt.Fprintln(os.Stderr, "last")
+		fmt.Print("end")
+		return 3
+	},
+	"early": func() int {
+		fmt.Println(1)
+		return 0
+	},
+	"parent": func() int {
+		child := exec.Command(os.Args[0], "echo")
+		child.Stdin, child.Stdout, child.Stderr = os.Stdin, os.Stdout, os.Stderr
+		_ = child.Run()
+		return 0
+	},
+}
+
+// startPartner runs one of the partners, and returns a conversation with it.
+func startPartner(t *testing.T, name string) *conversation {
 	t.Helper()
-	c, err := startProgram("sh", exec.Command("sh", "-c", script))
+	c, err := startProgram(name, exec.Command(os.Args[0], name))
 	require.NoError(t, err)
 	t.Cleanup(c.kill)
 	return c
@@ -24,7 +50,7 @@ func startShell(t *testing.T, script string) *conversation {
 // returns the remaining output, stderr and the exit status. The sign ⏎ marks a missing final newline.
 func TestConversationWithAProgram(t *testing.T) {
 	ctx := t.Context()
-	c := startShell(t, `while read line; do echo "<$line>"; done; echo last >&2; printf end; exit 3`)
+	c := startPartner(t, "echo")
 	require.NoError(t, c.send("one"))
 	require.NoError(t, c.send("two"))
 	text, err := c.recv(ctx, 2)
@@ -38,7 +64,7 @@ func TestConversationWithAProgram(t *testing.T) {
 // Waiting for the output of a program must not hang. The method recv returns when the program exits before it has
 // printed enough lines, and fails if the context is canceled while the program is silent.
 func TestConversationThatEndsEarlyOrIsSilent(t *testing.T) {
-	early := startShell(t, "echo 1; exit 0")
+	early := startPartner(t, "early")
 	text, err := early.recv(t.Context(), 2)
 	require.NoError(t, err)
 	require.Equal(t, "1\n[exit 0]\n", text, "if the program exits early, recv returns its output and its exit status")
@@ -47,11 +73,11 @@ func TestConversationThatEndsEarlyOrIsSilent(t *testing.T) {
 
 	expired, cancel := context.WithCancel(t.Context())
 	cancel()
-	silent := startShell(t, "cat; true") // cat runs as a child process, which outlives the shell.
+	silent := startPartner(t, "parent")
 	_, err = silent.recv(expired, 1)
-	require.ErrorContains(t, err, "sh: no more output")
+	require.ErrorContains(t, err, "parent: no more output")
 
-	// Killing the program must return even though cat outlives the shell, and doing so twice must be harmless.
+	// Killing the program must return even though its child outlives it, and doing so twice must be harmless.
 	silent.kill()
 	silent.kill()
 }

@@ -36,7 +36,7 @@ func TestNoWriteIsLostWhenAMemberLosesItsDisk(t *testing.T) {
 		t.Run(fmt.Sprint(round), func(t *testing.T) {
 			t.Cleanup(func() {
 				if t.Failed() {
-					t.Logf("to replay: go test ./final/test/e2e -run TestNoWriteIsLostWhenAMemberLosesItsDisk -emptied.first %d", round)
+					t.Logf("to replay: go test ./final/test/e2e -run TestNoWriteIsLostWhenAMemberLosesItsDisk --emptied.first %d", round)
 				}
 			})
 			c := loseDisk(t, randomDiskLoss(round))

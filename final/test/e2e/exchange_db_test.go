@@ -27,7 +27,7 @@ var (
 // at any other revision. After each compaction both servers must return the same HashKV at every revision that is
 // left. Then they swap their data directories, continue the history and compare again, and then swap back.
 //
-//	go test ./final/test/e2e -run DatabasesAreSwapped -v -swap.histories 10
+//	go test ./final/test/e2e -run DatabasesAreSwapped -v --swap.histories 10
 func TestDatabasesAreSwappedWithoutChangingHashes(t *testing.T) {
 	debian, own := reference(t), ours(t)
 	begin, histories, total := time.Now(), 0, swapCounts{}

@@ -71,7 +71,7 @@ func TestHintsAboutOneMember(t *testing.T) {
 		}
 		advice := regexp.MustCompile("etcdctl compaction .*").FindString(ctl("endpoint status"))
 		require.NotEmpty(t, advice)
-		for command := range strings.SplitSeq(advice, " && ") {
+		for command := range strings.SplitSeq(advice, "; ") {
 			ctl(strings.TrimPrefix(command, "etcdctl "))
 		}
 		require.NotContains(t, ctl("endpoint health"), "hint: ")

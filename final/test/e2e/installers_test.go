@@ -239,6 +239,7 @@ func TestDebiansUnit(t *testing.T) {
 // Ansible roles and Compose files configure the server only through environment variables. The server must start
 // with them, and pass the health check of etcdctl, whether ETCDCTL_API is 3 or empty.
 func TestComposeEnvironmentVariables(t *testing.T) {
+	testenv.Long(t)
 	t.Parallel()
 	ctl, err := buildOurCtl()
 	require.NoError(t, err)

@@ -22,7 +22,7 @@ import (
 // Debian's etcd is then started on a copy of the data directory, and both servers must have the same keys and the
 // same hash. The test also logs how many kills left the temporary file of a defragmentation behind.
 //
-//	go test ./final/test/e2e -run KilledDuringCompaction -v -kill.rounds 400
+//	go test ./final/test/e2e -run KilledDuringCompaction -v --kill.rounds 400
 func TestKilledDuringCompactionAndDefragmentation(t *testing.T) {
 	debian, own := reference(t), ours(t)
 	random := rand.New(rand.NewPCG(*killSeed, 2))

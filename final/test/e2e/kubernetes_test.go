@@ -42,7 +42,7 @@ var registryPrefix, registryEnd = []byte("/registry/"), []byte("/registry0")
 //
 // -kubernetes.keys 100000 is the long form.
 func TestKubernetes(t *testing.T) {
-	t.Logf("replay: go test ./final/test/e2e -v -run TestKubernetes$ -kubernetes.keys %d -kubernetes.seed %d", *kubernetesKeys, *kubernetesSeed)
+	t.Logf("replay: go test ./final/test/e2e -v -run TestKubernetes$ --kubernetes.keys %d --kubernetes.seed %d", *kubernetesKeys, *kubernetesSeed)
 	run := newKubernetes(t)
 	live := run.watch(&pb.WatchCreateRequest{Key: registryPrefix, RangeEnd: registryEnd, PrevKv: true})
 	run.load()

@@ -21,7 +21,7 @@ import (
 // TestLargeClientsAreServed runs legitimate clients that move hundreds of megabytes. None of them may be starved
 // or disconnected. To compare the times and the peak memory of our server (o) with those of Debian's etcd (d):
 //
-//	go test ./final/test/e2e -run LargeClients -v -stalled.at od
+//	go test ./final/test/e2e -run LargeClients -v --stalled.at od
 func TestLargeClientsAreServed(t *testing.T) {
 	for _, scenario := range []struct {
 		name string

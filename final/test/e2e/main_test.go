@@ -32,6 +32,10 @@ var buildDir string // holds our binaries, which are built once for all tests
 
 func TestMain(m *testing.M) {
 	flag.Parse()
+	if partner := partners[flag.Arg(0)]; partner != nil {
+		os.Exit(partner())
+	}
+
 	// Servers wait more than they compute, so twice as many tests run at the same time.
 	if parallel := flag.Lookup("test.parallel"); parallel.Value.String() == parallel.DefValue {
 		_ = parallel.Value.Set(strconv.Itoa(2 * runtime.GOMAXPROCS(0)))

@@ -63,7 +63,7 @@ func compareWithModel(t *testing.T, binary string, o compare.Options) {
 			_, d := runHistory(t, binary, steps, o)
 			return d
 		})
-		t.Fatalf("%s and the model differ after %d steps of seed %d:\n%s\nreplay: go test ./final/test/e2e -run '^%s$' -model.seed=%d -model.histories=1 -model.steps=%d",
+		t.Fatalf("%s and the model differ after %d steps of seed %d:\n%s\nreplay: go test ./final/test/e2e -run '^%s$' --model.seed=%d --model.histories=1 --model.steps=%d",
 			binary, len(steps), seed, diverged, t.Name(), seed, *modelSteps)
 	}
 	t.Logf("%s: %d histories, %d requests, %d watches, %d events; known differences: %v",

@@ -129,7 +129,7 @@ func (h *v2History) begin() {
 }
 
 func (h *v2History) fail(call v2Call, want, got v2Answer) {
-	h.t.Fatalf("the model and %s differ:\n%s\n%s\n  model:  %s\n  target: %s\nreplay: go test ./final/test/e2e -run '^%s$' -model.seed=%d -model.histories=1 -model.v2steps=%d",
+	h.t.Fatalf("the model and %s differ:\n%s\n%s\n  model:  %s\n  target: %s\nreplay: go test ./final/test/e2e -run '^%s$' --model.seed=%d --model.histories=1 --model.v2steps=%d",
 		h.s.Binary, strings.Join(h.calls, "\n"), call, want, got, h.t.Name(), h.seed, *modelV2Steps)
 }
 

@@ -98,6 +98,7 @@ func sources(t *testing.T) string {
 	for _, pattern := range []string{"ch0[4-8]-*/*/*.go", "ch0[4-8]-*/*/*/*.go", "final/embed/*.go"} {
 		files, err := filepath.Glob(filepath.Join(top, pattern))
 		require.NoError(t, err)
+		require.NotEmpty(t, files, pattern)
 		for _, file := range files {
 			if strings.HasSuffix(file, "_test.go") {
 				continue

@@ -24,7 +24,7 @@ import (
 // This file repeats the tests of ch07-server/etcdserver/slow_test.go with real processes in real time,
 // and compares our server with Debian's etcd. The tests mostly wait, so many can run in parallel:
 //
-//	go test ./final/test/e2e -run TestSlowProcesses -slow.runs 5 -parallel 10 -timeout 30m -v
+//	go test ./final/test/e2e -run TestSlowProcesses --slow.runs 5 -parallel 10 -timeout 30m -v
 
 var slowRuns = flag.Int("slow.runs", 0, "play each case of slow disks and links this often, with both servers (Linux, strace)")
 

@@ -220,7 +220,7 @@ func (b *limitedCluster) putBeside(others []func(context.Context), d time.Durati
 // clients than a member may have open files. Still, more than 95% of the puts must succeed, and no member may
 // crash or use 1 GiB of memory.
 //
-//	go test ./final/test/e2e -run StalledClients -v -stalled.for 5m -stalled.count 2000 -stalled.at od
+//	go test ./final/test/e2e -run StalledClients -v --stalled.for 5m --stalled.count 2000 --stalled.at od
 func TestStalledClientsDoNotDelayOthers(t *testing.T) {
 	putBesideOthers(t, func(binary string) (*limitedCluster, []func(context.Context)) {
 		b := startLimitedCluster(t, binary, *stalledFiles)
@@ -233,7 +233,7 @@ func TestStalledClientsDoNotDelayOthers(t *testing.T) {
 // requests that are expensive to decode. Each member may have 1024 open files. More than 95% of the puts must
 // succeed, and no member may crash or use 1 GiB of memory.
 //
-//	INSIDEETCD_ALL=1 go test ./final/test/e2e -run GreedyClients -v -stalled.for 5m -timeout 20m
+//	INSIDEETCD_ALL=1 go test ./final/test/e2e -run GreedyClients -v --stalled.for 5m -timeout 20m
 func TestGreedyClientsDoNotDelayOthers(t *testing.T) {
 	testenv.Long(t)
 	putBesideOthers(t, func(binary string) (*limitedCluster, []func(context.Context)) {

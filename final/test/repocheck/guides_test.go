@@ -2,6 +2,9 @@ package repocheck
 
 import (
 	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/token"
 	"io/fs"
 	"os"
 	"path"
@@ -113,16 +116,88 @@ func TestChineseDocumentsHaveFullWidthPunctuation(t *testing.T) {
 	}
 }
 
-// notEverywhere matches a go command that needs bash. Cmd.exe, and the zsh of macOS, pass a comment on as
-// arguments.
-var notEverywhere = regexp.MustCompile(`(?m)^(go .*[#|~$']|[A-Z_]+=\S* go ).*`)
+var (
+	// pageCommand captures a command that is a line of a page, a code span, or an HTML code element.
+	pageCommand = regexp.MustCompile("(?:^|^\\$ |`|<code>)" +
+		`((?:\w+=\S* )*(?:go |(?:[\w./]*/)?etcdctl |curl [\w .-]*http:)` + "[^`<\n]*)")
 
-// A go command in a document must also work in cmd.exe and zsh. notEverywhere matches those that rely on bash, for
-// example by having a trailing comment, a pipe, or NAME=value in front.
-func TestDocumentedCommandsWorkInEveryShell(t *testing.T) {
-	for _, name := range glob(t, "README*.md", "*/README*.md", "*/*/README*.md", "final/course/*/README*.md", "labs/*.md", "ch*/book/*/*.md") {
-		if found := notEverywhere.FindAllString(readFile(t, name), -1); found != nil {
-			t.Errorf("%s: %q", name, found)
+	// printedCommand captures a command in a program's message, where prose may follow it.
+	printedCommand = regexp.MustCompile("((?:go (?:run|test) (?:-|\\./)|curl -)[^`;()\n]*)")
+
+	// exemptText matches what the rules ignore: text in double quotes, and the index of a formatting verb.
+	exemptText = regexp.MustCompile(`"[^"]*"|%\[\d\]`)
+)
+
+// shellRules lists what bash accepts outside double quotes, but another shell does not.
+var shellRules = []struct {
+	forbidden *regexp.Regexp
+	advice    string
+}{
+	{regexp.MustCompile(` #|\S  +\S`), "move the comment into the text, because zsh and cmd.exe pass it on"},
+	{regexp.MustCompile(`[ =]'`), "use double quotes, because cmd.exe passes single quotes on"},
+	{regexp.MustCompile(`[*?|&~$]|\S\[`), "quote or avoid the characters * ? [ | & ~ $, which differ between shells"},
+	{regexp.MustCompile(` -\w[\w=-]*\.\w`), "give the flag two dashes, because PowerShell splits it at the dot"},
+	{regexp.MustCompile(`^\w+=`), "set the variable separately, with a line for PowerShell"},
+}
+
+// commandProblem says why a command would fail for some readers, or returns "" if it knows of no reason.
+func commandProblem(command string) string {
+	unquoted := exemptText.ReplaceAllString(command, "text")
+	for _, rule := range shellRules {
+		if rule.forbidden.MatchString(unquoted) {
+			return rule.advice
 		}
 	}
+	if strings.HasPrefix(command, "curl ") && !strings.Contains(command, "--noproxy") {
+		return "add --noproxy, because curl uses http_proxy even for this machine"
+	}
+	return ""
+}
+
+// assumesBash matches the files for contributors and operators, and those of the drills, which need a Unix shell.
+var assumesBash = regexp.MustCompile(`^CONTRIBUTING|^final/deploy/|^final/course/drill/.*\.go$|/drill\.(go|html)$`)
+
+// A command that a page shows or a program prints must work in bash, zsh, PowerShell and cmd.exe.
+func TestDocumentedCommandsWorkInEveryShell(t *testing.T) {
+	check := func(name, text string, command *regexp.Regexp) {
+		for line := range strings.Lines(text) {
+			if !strings.Contains(line, "go ") && !strings.Contains(line, "etcdctl ") && !strings.Contains(line, "curl ") {
+				continue // matching every line would take seconds
+			}
+			for _, m := range command.FindAllStringSubmatch(line, -1) {
+				if problem := commandProblem(m[1]); problem != "" {
+					t.Errorf("%s: %s: %s", name, m[1], problem)
+				}
+			}
+		}
+	}
+
+	require.NoError(t, fs.WalkDir(os.DirFS("."), ".", func(name string, _ fs.DirEntry, err error) error {
+		switch ext := path.Ext(name); {
+		case name == ".cache":
+			return fs.SkipDir
+		case assumesBash.MatchString(name):
+			return err
+		case ext == ".md" || ext == ".html":
+			check(name, readFile(t, name), pageCommand)
+		case ext == ".go" && !strings.HasSuffix(name, "_test.go"):
+			check(name, stringLiterals(t, name), printedCommand)
+		}
+		return err
+	}))
+}
+
+// stringLiterals returns the values of the string literals in a Go file, separated by newlines.
+func stringLiterals(t *testing.T, name string) string {
+	t.Helper()
+	file, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.SkipObjectResolution)
+	require.NoError(t, err)
+
+	var values []string
+	for node := range ast.Preorder(file) {
+		if literal, ok := node.(*ast.BasicLit); ok {
+			values = append(values, constant(literal))
+		}
+	}
+	return strings.Join(values, "\n")
 }

@@ -260,8 +260,8 @@ func TestLessonsShowWhatTheirCommandsPrint(t *testing.T) {
 // in every language. Checking all the pages takes long, so without -walks.all the test checks only sampleWalk.
 // To check another section, or a lesson:
 //
-//	go test ./final/test/repocheck -run TestWalksShow/2.1 -walks.all
-//	go test ./final/test/repocheck -run TestWalksShow/lesson2 -walks.all
+//	go test ./final/test/repocheck -run TestWalksShow/2.1 --walks.all
+//	go test ./final/test/repocheck -run TestWalksShow/lesson2 --walks.all
 func TestWalksShowWhatTheirCommandsPrint(t *testing.T) {
 	testenv.Long(t)
 	built := programs{t.TempDir()}

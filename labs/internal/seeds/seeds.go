@@ -37,7 +37,7 @@ func Each(public, chosen int, play func(seed uint64, tried int)) {
 // Replay describes a seed for a failure message, including the go test flag that reproduces the run.
 // The check command needs no flag, because it always uses the same seeds.
 func Replay(seed uint64) string {
-	return fmt.Sprintf("seed %d (go test -lab.seed=%[1]d)", seed)
+	return fmt.Sprintf("seed %d (go test --lab.seed=%[1]d)", seed)
 }
 
 // Own returns the seed that generates the execution trace for a student's questions. It is the value of

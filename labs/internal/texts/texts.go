@@ -215,8 +215,8 @@ var (
 	ReferenceRun = lang.Text{EN: "lab %s: the reference passes its tests", ZH: "實驗%s：參考實作通過測試"}
 
 	Started = lang.Text{
-		EN: "The workspace for lab %s, %s, is ready. Next:\n\n  cd %s\n  go run ./labs check\n\nRead %s first. These are the files that you will edit:",
-		ZH: "已為實驗%s「%s」創建工作區。接下來執行：\n\n  cd %s\n  go run ./labs check\n\n動手之前先讀%s。你要修改的檔案有：",
+		EN: "The workspace for lab %s, %s, is ready. Next:\n\n  cd \"%s\"\n  go run ./labs check\n\nRead %s first. These are the files that you will edit:",
+		ZH: "已為實驗%s「%s」創建工作區。接下來執行：\n\n  cd \"%s\"\n  go run ./labs check\n\n動手之前先讀%s。你要修改的檔案有：",
 	}
 	Read     = lang.Text{EN: "read", ZH: "閱讀"}
 	ForMore  = lang.Text{EN: "for more", ZH: "延伸閱讀"}

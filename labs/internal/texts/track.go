@@ -22,8 +22,8 @@ var (
 	FlagHTML = lang.Text{EN: "write the failure to a self-contained HTML `file`", ZH: "把這次失敗的執行軌跡存成HTML`檔案`"}
 
 	TrackStarted = lang.Text{
-		EN: "Your workspace is ready. Next:\n\n  cd %s\n  go run ./labs next\n\nThe guide:\n  %s",
-		ZH: "工作區已創建。接下來執行：\n\n  cd %s\n  go run ./labs next\n\n使用指南：\n  %s",
+		EN: "Your workspace is ready. Next:\n\n  cd \"%s\"\n  go run ./labs next\n\nThe guide:\n  %s",
+		ZH: "工作區已創建。接下來執行：\n\n  cd \"%s\"\n  go run ./labs next\n\n使用指南：\n  %s",
 	}
 	Track       = lang.Text{EN: "%s  %s (about %d hours)", ZH: "%s  %s（約%d小時）"}
 	TrackListed = lang.Text{

@@ -39,8 +39,8 @@ var (
 		ZH: "評分時不允許啟動新的行程：可以改用goroutine",
 	}
 	HiddenFailed = lang.Text{
-		EN: "%s does not pass. Its output is not shown, because it would reveal the seed. Run `go run ./labs check`, and then try some seeds of your own:\n  go test ./%s -run %[1]s -lab.seed=1000",
-		ZH: "%s沒有通過。為了不洩露種子，不顯示它的輸出。先執行`go run ./labs check`，再自己換幾個種子試試：\n  go test ./%s -run %[1]s -lab.seed=1000",
+		EN: "%s does not pass. Its output is not shown, because it would reveal the seed. Run `go run ./labs check`, and then try some seeds of your own:\n  go test ./%s -run %[1]s --lab.seed=1000",
+		ZH: "%s沒有通過。為了不洩露種子，不顯示它的輸出。先執行`go run ./labs check`，再自己換幾個種子試試：\n  go test ./%s -run %[1]s --lab.seed=1000",
 	}
 )
 

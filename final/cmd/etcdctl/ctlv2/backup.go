@@ -105,7 +105,7 @@ func (b *backup) run() error {
 func (b *backup) read() error {
 	dir := logDir(b.dataDir, b.walDir)
 	for _, needed := range []string{snapDir(b.dataDir), dir} {
-		if _, err := os.ReadDir(needed); err != nil {
+		if _, err := fileutil.ReadDir(needed); err != nil {
 			return err
 		}
 	}
@@ -140,7 +140,7 @@ func (b *backup) logSnapshot() walpb.Snapshot {
 }
 
 func checkEmpty(dir string) error {
-	files, err := os.ReadDir(dir)
+	files, err := fileutil.ReadDir(dir)
 	if errors.Is(err, os.ErrNotExist) || (err == nil && len(files) == 0) {
 		return nil
 	}
@@ -272,7 +272,7 @@ func deleteMembership(tx *bolt.Tx) error {
 func copyDatabase(from, to string) error {
 	db, err := backend.OpenFile(from, time.Second)
 	if errors.Is(err, backend.ErrInUse) {
-		return fmt.Errorf("%s is in use: stop the member, or save the v3 keys with ETCDCTL_API=3 etcdctl snapshot save", from)
+		return fmt.Errorf("%s is in use: stop the member, or set ETCDCTL_API to 3 and save the v3 keys with 'etcdctl snapshot save'", from)
 	}
 	if err != nil {
 		return err

@@ -90,6 +90,7 @@ func TestEveryDrawingMoves(t *testing.T) {
 
 	modules, err := fs.Glob(project, "final/course/companion/static/drawings/*.js")
 	require.NoError(t, err)
+	require.NotEmpty(t, modules)
 	for _, module := range modules {
 		source, err := fs.ReadFile(project, module)
 		require.NoError(t, err)

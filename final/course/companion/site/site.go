@@ -23,6 +23,7 @@ import (
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch02-raft/demo/scenario"
+	"insideetcd/ch05-wal-snap/fileutil"
 	"insideetcd/final/course/companion"
 	"insideetcd/final/course/companion/game"
 	"insideetcd/final/course/upstream"
@@ -52,7 +53,7 @@ type Options struct {
 // Write writes the static site to dir, which must be new or empty. It needs the commands git and go, and may take
 // a few minutes. It prints a line to progress at each step.
 func Write(dir string, o Options, progress io.Writer) error {
-	entries, err := os.ReadDir(dir)
+	entries, err := fileutil.ReadDir(dir)
 	if len(entries) > 0 || (err != nil && !errors.Is(err, fs.ErrNotExist)) {
 		return fmt.Errorf("%s is not an empty folder and will not be overwritten: remove it, or choose another", dir)
 	}

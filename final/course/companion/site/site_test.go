@@ -166,6 +166,7 @@ func TestCitedFilesOfEtcdComeWithTheirLicense(t *testing.T) {
 	}
 	versions, err := filepath.Glob("../../../test/interop/etcd3?/go.*")
 	require.NoError(t, err)
+	require.NotEmpty(t, versions)
 	for _, file := range versions {
 		text, err := os.ReadFile(file)
 		require.NoError(t, err)

@@ -1,18 +1,34 @@
-//go:build unix
-
 package testenv
 
 import (
 	"context"
 	"errors"
+	"flag"
+	"fmt"
+	"os"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 )
 
+// The test binary also serves as the programs that the tests launch.
+func TestMain(m *testing.M) {
+	flag.Parse()
+	switch flag.Arg(0) {
+	case "fail":
+		fmt.Println("out")
+		fmt.Fprintln(os.Stderr, "err")
+		os.Exit(3)
+	case "sleep":
+		time.Sleep(time.Minute)
+	default:
+		m.Run()
+	}
+}
+
 func TestTheLogHasBothStreamsOfEveryLaunch(t *testing.T) {
-	p := Launch(t, &Process{Binary: "sh", Args: []string{"-c", "echo out; echo err >&2; exit 3"}})
+	p := Launch(t, &Process{Binary: os.Args[0], Args: []string{"fail"}})
 	<-p.Done()
 	require.NoError(t, p.Launch())
 	<-p.Done()
@@ -24,7 +40,7 @@ func TestTheLogHasBothStreamsOfEveryLaunch(t *testing.T) {
 }
 
 func TestAwaitGivesUpWithTheLastError(t *testing.T) {
-	p := Launch(t, &Process{Binary: "sleep", Args: []string{"60"}, ReadyWithin: 30 * time.Millisecond})
+	p := Launch(t, &Process{Binary: os.Args[0], Args: []string{"sleep"}, ReadyWithin: 30 * time.Millisecond})
 	refused := errors.New("connection refused")
 	require.ErrorIs(t, p.Await(func(context.Context) error { return refused }), refused)
 	require.Empty(t, p.ExitStatus()) // The process is still running.
