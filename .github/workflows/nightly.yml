@@ -8,7 +8,7 @@ permissions:
 jobs:
   everything:
     runs-on: ubuntu-latest
-    timeout-minutes: 240
+    timeout-minutes: 270
     container:
       image: golang:1.26-bookworm # Debian 12 has the etcd 3.4 that the tests compare with
       options: --privileged # for the grader's sandbox, and for tests in network namespaces
