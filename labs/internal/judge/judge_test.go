@@ -150,7 +150,7 @@ func TestMain(m *testing.M) {
 	}
 	at := misbehaviors[os.Args[2]].at
 	if os.Args[2] == "sleeps" {
-		time.Sleep(time.Minute)
+		sleepWhileExists(os.Getenv("TEST_DIR"))
 		return
 	} else if at == nil {
 		at = others[os.Args[2]]
@@ -162,6 +162,17 @@ func TestMain(m *testing.M) {
 		}
 		at(e, start)
 		say("done", true)
+	}
+}
+
+// sleepWhileExists returns when dir has been removed, or after a minute. On Windows, the judge cannot kill the
+// child of a node, so the child has to notice by itself that its test has ended.
+func sleepWhileExists(dir string) {
+	for range 600 {
+		if _, err := os.Stat(dir); err != nil {
+			return
+		}
+		time.Sleep(100 * time.Millisecond)
 	}
 }
 
@@ -219,6 +230,7 @@ func TestAnInterruptStopsANodeThatSyncsForever(t *testing.T) {
 // The node "forks" responds correctly, but starts a sleeping child process that keeps the node's output open. An
 // empty Verdict means that the node has passed.
 func TestTheJudgeDoesNotWaitForTheChildOfANode(t *testing.T) {
+	t.Setenv("TEST_DIR", t.TempDir())
 	require.Equal(t, track.Verdict{}, try(t, "1/put", "forks"))
 }
 
