@@ -80,6 +80,13 @@ func TestCreateRefusesToOverwrite(t *testing.T) {
 		require.ErrorContains(t, err, "already contains")
 		require.FileExists(t, thesis)
 	})
+	t.Run("an ordinary file", func(t *testing.T) {
+		thesis := filepath.Join(t.TempDir(), "thesis.txt")
+		require.NoError(t, os.WriteFile(thesis, nil, 0o600))
+		_, err := Create(quiet, thesis, member)
+		require.ErrorContains(t, err, "not a directory")
+		require.FileExists(t, thesis)
+	})
 	t.Run("but not a directory that is empty, or just made", func(t *testing.T) {
 		dir := filepath.Join(t.TempDir(), "wal")
 		require.NoError(t, os.MkdirAll(filepath.Join(dir, "lost+found"), 0o755))

@@ -280,3 +280,22 @@ func TestFirstBytesRevealWhyAConnectionFailed(t *testing.T) {
 		require.ErrorIs(t, reason, c.reason, c.name)
 	}
 }
+
+// Each system has its own error for a connection that was reset, so the test makes a real one.
+func TestAResetDuringTheHandshakeMeansNoTLS(t *testing.T) {
+	l, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
+	require.NoError(t, err)
+	defer l.Close()
+	client, err := net.Dial("tcp", l.Addr().String())
+	require.NoError(t, err)
+	defer client.Close()
+
+	server, err := l.AcceptTCP()
+	require.NoError(t, err)
+	require.NoError(t, server.SetLinger(0)) // makes Close reset the connection
+	require.NoError(t, server.Close())
+
+	_, err = client.Read(make([]byte, 1))
+	_, reason := explainHandshake(err)
+	require.Equal(t, ErrNoTLS, reason)
+}

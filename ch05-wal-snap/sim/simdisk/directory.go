@@ -76,10 +76,11 @@ func (t *directory) eachFile(f func(*content)) {
 	}
 }
 
-// split returns the elements of a path. A disk has a single root, so a drive letter is ignored.
+// split returns the elements of a path. A disk has a single root, so a drive letter is ignored, and a
+// relative path starts at the root.
 func split(path string) []string {
-	path = strings.TrimPrefix(path, filepath.VolumeName(path))
-	return strings.FieldsFunc(filepath.Clean(path), func(r rune) bool { return r == filepath.Separator })
+	path = filepath.Join("/", strings.TrimPrefix(path, filepath.VolumeName(path)))
+	return strings.FieldsFunc(path, func(r rune) bool { return r == filepath.Separator })
 }
 
 // find returns the node at path, or nil if there is none.

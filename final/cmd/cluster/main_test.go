@@ -124,7 +124,7 @@ func (c *program) insist(line, pattern string) (found []string) {
 }
 
 // The test traces a put, shows a log, and then kills (k1), tries to stop (s 1) and restarts (r1) m1 from the
-// keyboard. Finally it disconnects m2 through the HTTP interface that the live page uses.
+// keyboard. Finally it disconnects m2 through the HTTP interface that the live page uses, and stops m3.
 func TestMembersFailAndReturn(t *testing.T) {
 	t.Parallel()
 	c := start(t, t.TempDir())
@@ -148,6 +148,12 @@ func TestMembersFailAndReturn(t *testing.T) {
 	require.Regexp(t, `^m1 .*\nm2 .*disconnected.*\nm3 .*\n$`, text)
 	_, text = call(t, c.page()+"members/kill", "-")
 	require.Contains(t, text, "POST /members/NAME/ACTION performs kill, stop, restart, partition or heal")
+
+	stopped := "m3 has stopped"
+	if runtime.GOOS == "windows" {
+		stopped = "m3 was killed, because Windows"
+	}
+	require.Contains(t, c.do("s3"), stopped)
 	c.quit()
 }
 

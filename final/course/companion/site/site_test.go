@@ -65,6 +65,12 @@ func (s site) read(t *testing.T, name string) string {
 	return string(text)
 }
 
+func TestAnOrdinaryFileIsNotReplacedByTheSite(t *testing.T) {
+	thesis := filepath.Join(t.TempDir(), "thesis.txt")
+	require.NoError(t, os.WriteFile(thesis, nil, 0o600))
+	require.ErrorContains(t, Write(thesis, Options{Root: t.TempDir()}, io.Discard), "will not be overwritten")
+}
+
 func TestSavingStopsAtTheFirstPageThatFails(t *testing.T) {
 	s := newSite(t)
 
