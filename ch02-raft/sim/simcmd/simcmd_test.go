@@ -100,7 +100,7 @@ func TestAFailureShowsHowToReplayIt(t *testing.T) {
 	require.Contains(t, narrative, "rule: ")
 
 	watch := regexp.MustCompile(`watch:  go run ./final/cmd/companion -open (.*)`).FindStringSubmatch(out)
-	file, err := os.ReadFile(watch[1])
+	file, err := os.ReadFile(strings.Trim(watch[1], `"`)) // a path with a space is quoted
 	require.NoError(t, err)
 	steps, err := record.Read(bytes.NewReader(file))
 	require.NoError(t, err)

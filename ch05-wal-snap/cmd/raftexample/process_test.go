@@ -307,9 +307,15 @@ func TestStartupErrorsSuggestAFix(t *testing.T) {
 		"-cluster " + free + " -dir " + filepath.Join("process_test.go", "x"): "choose another with -dir",
 		"-id 2 -cluster 2=http://" + address + " -dir " + oneMembersLog(t):    "name the right directory with -dir",
 	} {
+		flags, path, hasDir := strings.Cut(args, " -dir ") // the path may contain spaces
+		words := strings.Fields(flags)
+		if hasDir {
+			words = append(words, "-dir", path)
+		}
+
 		// The timeout stops the command if it wrongly accepts the arguments.
 		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
-		err := run(ctx, strings.Fields(args), io.Discard, io.Discard)
+		err := run(ctx, words, io.Discard, io.Discard)
 		cancel()
 		require.ErrorContains(t, err, want, args)
 	}

@@ -40,7 +40,7 @@ func newLearner(t *testing.T) *learner {
 // starts creates a workspace for lab 2A, in which later commands run.
 func (l *learner) starts(flags string) {
 	dir := l.t.TempDir()
-	require.Contains(l.t, l.runs("start 2A "+dir+" "+flags), "is ready")
+	require.Contains(l.t, l.runs("start 2A "+flags, dir), "is ready")
 	l.workspace = dir
 }
 
@@ -56,10 +56,11 @@ func write(t *testing.T, dir, name string, content []byte) {
 	require.NoError(t, os.WriteFile(filepath.Join(dir, name), content, 0o644))
 }
 
-// runs runs a command in the workspace and returns what it printed.
-func (l *learner) runs(command string) string {
+// runs runs a command in the workspace and returns what it printed. The command is split at its spaces, but
+// the arguments after it are not, so they may be paths.
+func (l *learner) runs(command string, args ...string) string {
 	var out bytes.Buffer
-	err := run(l.t.Context(), l.workspace, &out, strings.Fields(command))
+	err := run(l.t.Context(), l.workspace, &out, append(strings.Fields(command), args...))
 	if err != nil {
 		out.WriteString(err.Error())
 	}
@@ -112,9 +113,9 @@ func TestAStudentSolvesATask(t *testing.T) {
 	require.Contains(t, l.runs("list -lang fr"), `"fr" is not one of en, zh-CN and zh-TW`)
 	require.Contains(t, l.runs("check"), "This is not a workspace")
 	dir := filepath.Join(t.TempDir(), "raft-lab")
-	require.Contains(t, l.runs("start 2A "+dir), "ch02-raft/paper/election.go")
-	require.Contains(t, l.runs("start 2A "+dir), "is not empty")
-	require.Regexp(t, `workspace\s+would\s+contain`, l.runs("start 2A "+filepath.Join(l.clone, "inside")))
+	require.Contains(t, l.runs("start 2A", dir), "ch02-raft/paper/election.go")
+	require.Contains(t, l.runs("start 2A", dir), "is not empty")
+	require.Regexp(t, `workspace\s+would\s+contain`, l.runs("start 2A", filepath.Join(l.clone, "inside")))
 	require.Contains(t, l.runs("start 9.9 x"), "There is no lab")
 	require.Contains(t, l.runs("without"), "\n  ch02-vote-without-up-to-date-check\n")
 	require.Contains(t, l.runs("without ch02-up-to-date-by-length-only"),
@@ -194,7 +195,7 @@ func TestAWorkspaceContainsNoSolutions(t *testing.T) {
 // that a task can be named as "2" or as "2a.3".
 func TestAWorkspaceRemembersItsLanguage(t *testing.T) {
 	l, dir := newLearner(t), t.TempDir()
-	l.runs("start 2a -lang zh-TW " + dir)
+	l.runs("start 2a -lang zh-TW", dir)
 	l.workspace = dir
 	require.Contains(t, l.runs("hint"), "提示1")
 	require.Contains(t, l.runs("next"), "ch02-raft/README.zh-TW.md\n延伸閱讀  ch02-raft/book/zh-TW/2.1.md")
@@ -270,7 +271,7 @@ func TestTheCommandsRecognizeTheOwnTrack(t *testing.T) {
 	}
 
 	dir := t.TempDir()
-	require.Contains(t, l.runs("start own.3 "+dir), "is ready")
+	require.Contains(t, l.runs("start own.3", dir), "is ready")
 	l.workspace = dir
 	require.Contains(t, l.runs("reveal"), "only for the labs")
 }

@@ -77,20 +77,20 @@ func TestTheGradebookTakesItsWeightsFromATimetable(t *testing.T) {
 	}
 	write(t, dir, "mine.md", []byte("| own.3 | 60% |\r\n| exam | 40% |\r\n"))
 	teacher := newLearner(t)
-	args := " -class " + filepath.Join(dir, "class.csv") + " -o " + filepath.Join(dir, "book") + " " + points
+	args := []string{"-class", filepath.Join(dir, "class.csv"), "-o", filepath.Join(dir, "book"), points}
 
-	teacher.runs("gradebook" + args)
+	teacher.runs("gradebook", args...)
 	require.Contains(t, string(read(t, dir, "book")), "\nann,Ann Lee,36.0,")
 
-	teacher.runs("gradebook -timetable " + filepath.Join(dir, "mine.md") + args)
+	teacher.runs("gradebook", append(args, "-timetable", filepath.Join(dir, "mine.md"))...)
 	require.Contains(t, string(read(t, dir, "book")), "\nann,Ann Lee,80.0,")
 
-	require.Contains(t, teacher.runs("gradebook -timetable missing.md"+args), "or leave out the flag")
+	require.Contains(t, teacher.runs("gradebook -timetable missing.md", args...), "or leave out the flag")
 }
 
 // The flag -assignment is no longer supported, so the command tells the student to use -student instead.
 func TestAnOldAssignmentFileIsExplained(t *testing.T) {
-	require.Contains(t, newLearner(t).runs("start 2A "+t.TempDir()+" -assignment ann.json"), "-student ID")
+	require.Contains(t, newLearner(t).runs("start 2A -assignment ann.json", t.TempDir()), "-student ID")
 }
 
 func TestRunUsesTheStudentsCode(t *testing.T) {
