@@ -366,8 +366,7 @@ func (o options) withPortAdvice(err error) error {
 	if !errors.Is(err, localcluster.ErrPorts) {
 		return err
 	}
-	return fmt.Errorf("%w\nAnother cluster may be running. To start this one next to it, use -port %d. "+
-		"If later commands name port %d, change it there too", err, o.port+10000, o.port)
+	return fmt.Errorf(portIsTaken.In(o.language), err, o.port+10000, o.port)
 }
 
 // memberCommand returns the command that starts the member with the given number, in a cluster whose data is in dir.

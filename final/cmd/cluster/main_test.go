@@ -305,7 +305,7 @@ func TestATakenPort(t *testing.T) {
 	port := l.Addr().(*net.TCPAddr).Port
 
 	err = run(t.Context(), []string{"-port", strconv.Itoa(port)}, nil, io.Discard)
-	require.ErrorContains(t, err, fmt.Sprintf("use -port %d", port+10000))
+	require.ErrorContains(t, err, fmt.Sprintf("-port %d", port+10000))
 	require.NotContains(t, err.Error(), "stop")
 }
 

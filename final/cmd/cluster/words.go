@@ -89,9 +89,14 @@ In scripts (on Windows, write curl.exe):
 		EN: "k kill the leader  r restart  put a 1  get a  status  help",
 		ZH: "k 強制結束Leader  r 重新啟動  put a 1  get a  status  help",
 	}
+	portIsTaken = lang.Text{
+		EN: "%w\nAnother cluster may be running. To start this one next to it, use -port %d. " +
+			"If later commands name port %d, change it there too",
+		ZH: "%w\n可能已經有一個叢集在執行。想再啟動一個，就加上-port %d，之後命令中的%d也要跟著改",
+	}
 	killedInstead = lang.Text{
 		EN: "%s was killed, because Windows has no signal for a clean shutdown. To see one, run the cluster in WSL.",
-		ZH: "Windows沒有讓行程正常停止的訊號，所以%s被強制結束了。想觀察正常停止，可以在WSL中執行叢集。",
+		ZH: "Windows沒有讓行程正常停止的信號，所以%s被強制結束了。想觀察正常停止，可以在WSL中執行叢集。",
 	}
 	noDefault = lang.Text{
 		EN: "There is no member that %q applies to right now. Type status, or add a member's number.",
