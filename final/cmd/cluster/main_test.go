@@ -304,8 +304,8 @@ func TestATakenPort(t *testing.T) {
 	defer l.Close()
 	port := l.Addr().(*net.TCPAddr).Port
 
-	err = run(t.Context(), []string{"-port", strconv.Itoa(port)}, nil, io.Discard)
-	require.ErrorContains(t, err, fmt.Sprintf("-port %d", port+10000))
+	err = run(t.Context(), []string{"-lang", "en", "-port", strconv.Itoa(port)}, nil, io.Discard)
+	require.ErrorContains(t, err, fmt.Sprintf("use -port %d", port+10000))
 	require.NotContains(t, err.Error(), "stop")
 }
 
