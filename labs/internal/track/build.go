@@ -259,7 +259,9 @@ func (l Language) findRuntime(ctx context.Context, level sandbox.Level) (runtime
 }
 
 // tryRuntime is like findRuntime, but tries only the given program.
-func (l Language) tryRuntime(ctx context.Context, level sandbox.Level, program string) (runtime, installDir string, err error) {
+func (l Language) tryRuntime(
+	ctx context.Context, level sandbox.Level, program string,
+) (runtime, installDir string, err error) {
 	// The sandbox cannot reach an installation in somebody's home directory, so prefer the one in
 	// /usr/bin. Go is an exception, because Debian's version of Go is too old.
 	if level != sandbox.Trusted && program != "go" {

@@ -131,7 +131,8 @@ func (v Verifier) identifiers() (map[string]bool, error) {
 			return nil, err
 		}
 		for _, file := range files {
-			tree, err := parser.ParseFile(token.NewFileSet(), filepath.Join(v.Root, file), nil, parser.SkipObjectResolution)
+			file = filepath.Join(v.Root, file)
+			tree, err := parser.ParseFile(token.NewFileSet(), file, nil, parser.SkipObjectResolution)
 			if err != nil {
 				return nil, fmt.Errorf("verify: %w", err)
 			}
