@@ -38,6 +38,10 @@ const (
 	normalTimeout = 5 * time.Second
 	putsPerConn   = 20 // the number of puts after which a client reconnects
 	bigValues     = 8  // the number of 1 MiB values that fill writes
+
+	// Each normal client uses at least this many connections, however long that takes. A busy machine manages
+	// only a few puts in a second, which is too few to tell whether 95% of them succeed.
+	minConns = 2
 )
 
 // limitedCluster is a cluster of three whose members may open only a few files.
@@ -135,10 +139,7 @@ func (s *putResults) put(ctx context.Context, client int, server *Server) {
 	}
 	defer conn.Close()
 	for i := range putsPerConn {
-		if ctx.Err() != nil {
-			return
-		}
-		one, cancel := context.WithTimeout(context.WithoutCancel(ctx), normalTimeout)
+		one, cancel := context.WithTimeout(ctx, normalTimeout)
 		begin := time.Now()
 		_, err := stub.NewKVClient(conn).Put(one, &pb.PutRequest{
 			Key: fmt.Appendf(nil, "honest/%d/%d", client, i), Value: make([]byte, 100),
@@ -190,23 +191,27 @@ func (b *limitedCluster) stalled(count int) (clients []func(context.Context)) {
 	return clients
 }
 
-// putBeside runs the other clients for the duration d, while normal clients keep putting keys.
+// putBeside lets normal clients put keys for at least the duration d, and runs the other clients meanwhile.
 func (b *limitedCluster) putBeside(others []func(context.Context), d time.Duration) *putResults {
-	ctx, cancel := context.WithTimeout(b.t.Context(), d)
-	defer cancel()
-	result := &putResults{failed: map[string]int{}}
-	var all sync.WaitGroup
+	ctx, stopOthers := context.WithCancel(b.t.Context())
+	var otherClients, writers sync.WaitGroup
 	for _, other := range others {
-		all.Go(func() { other(ctx) })
+		otherClients.Go(func() { other(ctx) })
 	}
+
+	result := &putResults{failed: map[string]int{}}
+	start := time.Now()
 	for i := range normalClients {
-		all.Go(func() {
-			for ctx.Err() == nil {
+		writers.Go(func() {
+			for conns := 0; conns < minConns || time.Since(start) < d; conns++ {
 				result.put(b.asRoot(ctx), i, b.members[i%len(b.members)])
 			}
 		})
 	}
-	all.Wait()
+	writers.Wait()
+	stopOthers()
+	otherClients.Wait()
+
 	for _, s := range b.members {
 		if s.ExitStatus() == "" {
 			result.members++
