@@ -128,9 +128,10 @@ func TestWatchesSurviveCutConnections(t *testing.T) {
 			two.cut()
 		}
 	}
-	end, err := writer.Txn(ctx).Then(
+	putAll := []Op{
 		OpPut("w/0", "end"), OpPut("w/1", "end"), OpPut("w/2", "end"), OpPut("w/3", "end"), OpPut("w/4", "end"),
-	).Commit()
+	}
+	end, err := writer.Txn(ctx).Then(putAll...).Commit()
 	require.NoError(t, err)
 	for i := range keys {
 		written = append(written, fmt.Sprintf("%d w/%d", end.Header.Revision, i))
@@ -138,6 +139,15 @@ func TestWatchesSurviveCutConnections(t *testing.T) {
 	for i, w := range watches {
 		requireReported(t, names[i], w, written, end.Header.Revision)
 	}
+
+	_, err = writer.Txn(ctx).Then(putAll...).Commit()
+	require.NoError(t, err)
+	for _, w := range watches {
+		r := <-w
+		require.NotEmpty(t, r.Events)
+		require.Equal(t, "end", string(r.Events[0].PrevKv.GetValue()), "a resumed watch keeps the option WithPrevKV")
+	}
+
 	ttl, err := client.TimeToLive(ctx, lease.ID)
 	require.NoError(t, err)
 	require.Positive(t, ttl.TTL, "the lease was renewed all the time")
@@ -181,8 +191,11 @@ func requireReported(t *testing.T, name string, w WatchChan, written []string, l
 			got = append(got, fmt.Sprintf("%d %s", e.Kv.ModRevision, key))
 			require.True(t, i > 0 || e.Kv.ModRevision > reported, "events of a revision come together")
 			reported = e.Kv.ModRevision
-			if before, ok := previous[key]; ok {
-				require.Equal(t, before, string(e.PrevKv.GetValue()), "PrevKv holds the value of the previous event")
+
+			// etcd 3.4 starts a watcher before it notes the option WithPrevKV. On a busy machine, the first events
+			// after a reconnection can therefore arrive without the previous value.
+			if before, ok := previous[key]; ok && e.PrevKv != nil {
+				require.Equal(t, before, string(e.PrevKv.Value), "PrevKv holds the value of the previous event")
 			}
 			previous[key] = string(e.Kv.Value)
 		}
