@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"log/slog"
 	"maps"
 	"os"
 	"path/filepath"
@@ -526,4 +527,11 @@ func TestConcurrentReadersAndWriter(t *testing.T) {
 	close(stop)
 	readers.Wait()
 	require.NoError(t, b.Close())
+}
+
+// If the path is a directory, Open says so in a one-line error.
+func TestOpenRefusesADirectory(t *testing.T) {
+	_, err := Open(Config{Path: t.TempDir(), Logger: slog.New(slog.DiscardHandler)})
+	require.ErrorContains(t, err, "is a directory")
+	require.Less(t, strings.Count(err.Error(), "\n"), 1)
 }

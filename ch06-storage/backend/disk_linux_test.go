@@ -10,7 +10,6 @@ import (
 	"os/signal"
 	"path/filepath"
 	"runtime"
-	"strings"
 	"syscall"
 	"testing"
 
@@ -149,11 +148,4 @@ func TestAReadOnlyFileIsRefused(t *testing.T) {
 			require.NoError(t, f.Close())
 		})
 	})
-}
-
-// If the path is a directory, Open says so in a one-line error.
-func TestOpenRefusesADirectory(t *testing.T) {
-	_, err := backend.Open(backend.Config{Path: t.TempDir(), Logger: slog.New(slog.DiscardHandler)})
-	require.ErrorContains(t, err, "is a directory")
-	require.Less(t, strings.Count(err.Error(), "\n"), 1)
 }

@@ -7,6 +7,7 @@ import (
 	"io"
 	"log/slog"
 	"os"
+	"syscall"
 	"time"
 
 	bolt "go.etcd.io/bbolt"
@@ -60,6 +61,9 @@ func checkFile(path string) (fileInfo, error) {
 	stat, err := file.Stat()
 	if err != nil {
 		return fileInfo{}, err
+	}
+	if stat.IsDir() { // on Windows, it would otherwise pass for an empty file
+		return fileInfo{}, &os.PathError{Op: "read", Path: path, Err: syscall.EISDIR}
 	}
 	return checkPages(file, stat.Size())
 }

@@ -15,9 +15,9 @@ import (
 	"testing"
 	"time"
 
-	"insideetcd/ch01-intro/support/testenv"
-
 	"github.com/stretchr/testify/require"
+
+	"insideetcd/ch01-intro/support/testenv"
 )
 
 const setAnswer = `{"action":"set","node":{"key":"/k","value":"v","modifiedIndex":7,"createdIndex":7}}`

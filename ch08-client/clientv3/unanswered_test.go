@@ -293,8 +293,9 @@ func TestAResetDuringTheHandshakeMeansNoTLS(t *testing.T) {
 	server, err := l.AcceptTCP()
 	require.NoError(t, err)
 	require.NoError(t, server.SetLinger(0)) // makes Close reset the connection
-	require.NoError(t, server.Close())
 
+	// Let the read begin first, because Wine reports an earlier reset as the end of the stream.
+	time.AfterFunc(50*time.Millisecond, func() { _ = server.Close() })
 	_, err = client.Read(make([]byte, 1))
 	_, reason := explainHandshake(err)
 	require.Equal(t, ErrNoTLS, reason)

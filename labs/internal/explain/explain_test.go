@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"insideetcd/ch01-intro/support/lang"
-
 	"github.com/stretchr/testify/require"
+
+	"insideetcd/ch01-intro/support/lang"
 )
 
 func TestMain(m *testing.M) {

@@ -1,6 +1,7 @@
 package track
 
 import (
+	"flag"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -45,20 +46,34 @@ func TestAGoModuleMustHaveTheNameUnderWhichItIsGraded(t *testing.T) {
 	require.ErrorContains(t, err, "must be named myetcd")
 }
 
-// A successful build is reused until a source file changes, but a failed build is always repeated. The build script
-// counts its runs by adding one byte to a file named "builds". It then executes a.h, which contains "true" or
-// "false", so that the build succeeds or fails.
-func TestOnlyAChangeCausesANewBuild(t *testing.T) {
-	if _, err := exec.LookPath("sh"); err != nil {
-		t.Skip(err)
+// The test binary also serves as a compiler. It counts its runs by adding one byte to a file named "builds", and
+// fails unless the file a.h contains "true".
+func TestMain(m *testing.M) {
+	flag.Parse()
+	if flag.Arg(0) != "compile" {
+		m.Run()
+		return
 	}
-	all := Languages{"shell": {
-		Files:   []string{".sh", ".h"},
-		Runtime: []string{"sh"},
-		Build:   []string{"sh", "{sources}"},
+
+	builds, _ := os.ReadFile("builds")
+	err := os.WriteFile("builds", append(builds, '.'), 0o600)
+	header, _ := os.ReadFile("a.h")
+	if err != nil || string(header) != "true" {
+		os.Exit(1)
+	}
+}
+
+// A successful build is reused until a source file changes, but a failed build is always repeated.
+func TestOnlyAChangeCausesANewBuild(t *testing.T) {
+	compiler, err := os.Executable()
+	require.NoError(t, err)
+	all := Languages{"c": {
+		Files:   []string{".c", ".h"},
+		Runtime: []string{compiler},
+		Build:   []string{compiler, "compile", "{sources}"},
 	}}
 	dir := t.TempDir()
-	files := Files{NodeFile: []byte("shell"), "main.sh": []byte("echo >>builds; . ./a.h")}
+	files := Files{NodeFile: []byte("c"), "main.c": nil}
 	require.NoError(t, write(dir, files))
 
 	for _, step := range []struct {
