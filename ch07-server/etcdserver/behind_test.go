@@ -307,6 +307,8 @@ func TestAStalledDownloadDoesNotHoldUpAFollower(t *testing.T) {
 		require.NoError(t, err)
 		require.Len(t, resp.KVs, 1)
 
+		// Like etcd, a member reconnects to its peers after an installation, and may drop a proposal meanwhile.
+		time.Sleep(time.Second)
 		put(t, follower, "after", "v")
 		time.Sleep(time.Second)
 		requireSameHash(t, members...)
