@@ -84,7 +84,8 @@ type Config struct {
 	// because many programs compare errors with context.DeadlineExceeded using ==.
 	ExplainErrors bool
 
-	// DialOptions are additional gRPC options, which are applied after the client's own.
+	// DialOptions are additional gRPC options, which are applied after the client's own. If they replace
+	// the transport credentials, an [EndpointError] cannot name a step beyond [StepConnect].
 	DialOptions []grpc.DialOption
 
 	// Context is the parent of [Client.Ctx]. Canceling it stops sessions and the updates of the

@@ -136,8 +136,11 @@ func (c *Client) explain(err error, read bool) error {
 		return err
 	}
 
+	// DialOptions can replace the credentials through which the client observes its connections.
+	mayHaveConnected := c.attempts.everConnected() || len(c.cfg.DialOptions) > 0
+
 	code := status.Code(err)
-	sent := c.attempts.everConnected() && !neverSent(status.Convert(err).Message())
+	sent := mayHaveConnected && !neverSent(status.Convert(err).Message())
 	if code != codes.DeadlineExceeded && (code != codes.Unavailable || sent) {
 		return err // the server answered, or the connection broke during the call
 	}
@@ -174,7 +177,7 @@ func neverSent(message string) bool {
 type attempts struct {
 	mu         sync.Mutex
 	byEndpoint map[string]attempt
-	connected  bool // whether any connection was ever established; if not, no request has been sent
+	connected  bool // whether any attempt has ever reached StepCall
 }
 
 // attempt is the latest step in connecting to one endpoint. Its Err is nil if that step has not failed.

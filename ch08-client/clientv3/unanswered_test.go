@@ -18,6 +18,9 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/credentials/insecure"
+	"google.golang.org/grpc/status"
 )
 
 // unresolvable is an endpoint whose host name is malformed. Its lookup therefore fails without a DNS query, which
@@ -149,6 +152,30 @@ func TestAWriteThatWasSentMayTakeEffect(t *testing.T) {
 	require.Equal(t, StepConnect, unanswered.Endpoints[0].Step)
 	require.Equal(t, StepCall, unanswered.Endpoints[1].Step)
 	require.Equal(t, ErrSilent, unanswered.Endpoints[1].Err)
+}
+
+// With the caller's own credentials, the client does not see that a connection has been established. It must not
+// conclude that the request was never sent, whether the call timed out or its connection broke.
+func TestAWriteMayTakeEffectWithTheCallersCredentials(t *testing.T) {
+	put := func(failure error) error {
+		k := &unreliableKV{err: failure}
+		k.failures.Store(1)
+		client := open(t, Config{
+			Endpoints:     []string{serve(t, k)},
+			DialOptions:   []grpc.DialOption{grpc.WithTransportCredentials(insecure.NewCredentials())},
+			ExplainErrors: true,
+		})
+		_, err := client.Put(soon(t), "k", "v")
+		require.EqualValues(t, 1, k.calls.Load())
+		return err
+	}
+
+	var unanswered *UnansweredError
+	require.ErrorAs(t, put(context.DeadlineExceeded), &unanswered)
+	assert.True(t, unanswered.MayHaveTakenEffect)
+
+	broken := status.Error(codes.Unavailable, "error reading from server: EOF")
+	assert.EqualError(t, put(broken), broken.Error())
 }
 
 // Once a client has been connected, only gRPC's error message shows that a write was never sent. This test
