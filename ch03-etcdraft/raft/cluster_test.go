@@ -563,3 +563,19 @@ func TestAResponseEndsProbing(t *testing.T) {
 	require.NoError(t, c.node(1).Step(answer))
 	require.Positive(t, sent(), "probe: the member is reachable; entries need not wait for a heartbeat")
 }
+
+// Member 1 has reached a new term when it is granted a pre-vote for that term. The pre-vote is left over from an
+// earlier campaign, so it must not start an election for the next term.
+func TestAPreVoteFromAnEarlierCampaignDoesNotCount(t *testing.T) {
+	c := newTestCluster(t, 3, func(c *Config) { c.PreVote = true })
+	c.elect(2)
+	require.NoError(t, c.node(1).Campaign())
+
+	granted := pb.Message{Type: pb.MsgPreVoteResp, From: 3, To: 1, Term: c.raft(1).Term}
+	require.NoError(t, c.node(1).Step(granted))
+	require.Equal(t, StatePreCandidate, c.raft(1).state)
+
+	granted.Term++
+	require.NoError(t, c.node(1).Step(granted))
+	require.Equal(t, StateCandidate, c.raft(1).state)
+}

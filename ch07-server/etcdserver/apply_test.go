@@ -3,6 +3,7 @@ package etcdserver
 import (
 	"fmt"
 	"log/slog"
+	"path/filepath"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -16,6 +17,7 @@ import (
 	"insideetcd/ch01-intro/hop"
 	"insideetcd/ch03-etcdraft/raft"
 	"insideetcd/ch03-etcdraft/raftpb"
+	"insideetcd/ch05-wal-snap/snap"
 	"insideetcd/ch07-server/apply"
 	"insideetcd/ch07-server/membership"
 )
@@ -314,4 +316,25 @@ func TestALeaderWhoseDatabaseStallsTransfersLeadership(t *testing.T) {
 		require.NotEqual(t, leader.ID(), followers[0].Leader())
 		put(t, followers[0], "k", "after")
 	})
+}
+
+// A second snapshot arrives while the first is still in the queue. The first one's database must be unlocked, or
+// its file could not be removed.
+func TestTheApplyQueueReleasesASupersededSnapshot(t *testing.T) {
+	dir := t.TempDir()
+	snapshots := snap.New(slog.New(slog.DiscardHandler), dir)
+	q := newApplyQueue(maxWaitingBytes, time.Second)
+	for _, index := range []uint64{10, 20} {
+		_, err := snapshots.SaveDBFrom(strings.NewReader("database"), index)
+		require.NoError(t, err)
+		database, err := snapshots.HoldDB(index)
+		require.NoError(t, err)
+		defer database.Close()
+
+		q.replaceWith(receivedSnapshot{database: database})
+	}
+
+	require.NoError(t, snapshots.ReleaseSnapDBs(30))
+	require.NoFileExists(t, filepath.Join(dir, snap.DBFileName(10)))
+	require.FileExists(t, filepath.Join(dir, snap.DBFileName(20)), "the snapshot in the queue stays locked")
 }
