@@ -1,9 +1,11 @@
 package wal
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"os"
 	"path/filepath"
 
@@ -52,6 +54,11 @@ func (c Config) Repair(dir string) (RepairReport, error) {
 		return RepairReport{}, nil
 	}
 
+	discarded, err := usedBytesFrom(f, damage.Offset)
+	if err != nil {
+		return RepairReport{}, fmt.Errorf("wal: repair %s: %w", path, err)
+	}
+
 	report := RepairReport{
 		Repaired: true,
 		File:     path,
@@ -62,9 +69,18 @@ func (c Config) Repair(dir string) (RepairReport, error) {
 	if err := c.cutOff(f, report); err != nil {
 		return RepairReport{}, fmt.Errorf("wal: repair %s: %w", path, err)
 	}
-	c.Logger.Warn("repaired the write-ahead log: its last write was torn by a crash",
-		"path", path, "cut_off_at_byte", report.Offset, "reason", report.Reason, "backup", report.Backup)
+	c.Logger.Warn("repaired the write-ahead log by discarding a torn record and everything after it; "+
+		"a crash causes this, but a faulty disk that has lost synced writes looks the same",
+		"path", path, "cut_off_at_byte", report.Offset, "discarded_bytes", discarded,
+		"reason", report.Reason, "backup", report.Backup)
 	return report, nil
+}
+
+// usedBytesFrom returns the number of bytes from offset to the end of a segment, without the zeros that fill
+// its unused space.
+func usedBytesFrom(f fileutil.File, offset int64) (int, error) {
+	tail, err := io.ReadAll(io.NewSectionReader(f, offset, math.MaxInt64))
+	return len(bytes.TrimRight(tail, "\x00")), err
 }
 
 // findDamage scans a segment for damage. If the segment ends in a torn (partly written) record, the

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"testing"
@@ -445,4 +446,31 @@ func TestDamageSaysWhereTheFileEnds(t *testing.T) {
 		require.ErrorIs(t, err, ErrTorn)
 		require.ErrorContains(t, err, row.says, "damage says where the file ends")
 	}
+}
+
+// A faulty disk zeroes a sector in the middle of 25 synced writes. That looks like a torn write, so Repair discards
+// the rest of the log. Its warning must say how much that was.
+func TestRepairWarnsHowMuchItDiscards(t *testing.T) {
+	var logged bytes.Buffer
+	c := Config{Logger: slog.New(slog.NewTextHandler(&logged, nil)), SegmentBytes: 1 << 20}
+	dir := filepath.Join(t.TempDir(), "wal")
+	w, err := c.Create(dir, member)
+	require.NoError(t, err)
+	value := bytes.Repeat([]byte("x"), 1000)
+	for i := range uint64(25) {
+		require.NoError(t, w.Save(raftpb.HardState{}, []raftpb.Entry{{Term: 1, Index: i + 1, Data: value}}))
+	}
+	require.NoError(t, w.Close())
+
+	path := filepath.Join(dir, "0000000000000000-0000000000000000.wal")
+	segment, err := os.ReadFile(path)
+	require.NoError(t, err)
+	clear(segment[21*512 : 22*512])
+	require.NoError(t, os.WriteFile(path, segment, 0o600))
+
+	report, err := c.Repair(dir)
+	require.NoError(t, err)
+	endOfLastValue := int64(bytes.LastIndexByte(segment, 'x') + 1)
+	require.Contains(t, logged.String(), fmt.Sprintf("discarded_bytes=%d ", endOfLastValue-report.Offset))
+	require.Contains(t, logged.String(), "faulty disk")
 }

@@ -19,8 +19,9 @@ import (
 //	K3  Until the first response for a lease, its TTL is unknown. Such a lease is abandoned only when
 //	    firstTimeout has passed without a response for any lease. As long as responses keep arriving,
 //	    the lease's request may simply be queued behind other requests.
-//	K4  A lease that the member refuses to renew does not hold up the others. A refusal ends the stream,
-//	    so the next stream repeats the remaining requests, and the refused lease is tried again later.
+//	K4  If the member refuses to renew a lease, the other leases are still renewed. A refusal ends the stream,
+//	    so the next stream repeats the remaining requests, and the refused lease is tried again later. Each
+//	    refusal thus delays the others, and hundreds of refusals can make them expire.
 type renewals struct {
 	firstTimeout time.Duration
 	lastResponse time.Time // when the latest response arrived, for any lease
