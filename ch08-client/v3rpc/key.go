@@ -94,8 +94,8 @@ func (s *kvServer) DeleteRange(ctx context.Context, r *pb.DeleteRangeRequest) (*
 	if err := checkDeleteRequest(r); err != nil {
 		return nil, err
 	}
-	deleted, err := s.kv.DeleteRange(ctx, r)
-	return complete(&s.hdr, deleted, err)
+	resp, err := s.kv.DeleteRange(ctx, r)
+	return complete(&s.hdr, resp, err)
 }
 
 // Txn executes a transaction atomically. Only the outermost header is filled in. The headers of the

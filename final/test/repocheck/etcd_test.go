@@ -85,6 +85,9 @@ var sharedFacts = []*regexp.Regexp{
 	// These are a long signature, or lists of fields, with the one or two statements that follow them.
 	regexp.MustCompile(`defer ms \. Unlock|MaxCreateRevision : op|json:"`),
 
+	// This is a gRPC method that checks its request and passes it on. The KV service dictates its long signature.
+	regexp.MustCompile(`DeleteRangeResponse , error \) \{ if err := checkDeleteRequest`),
+
 	// These are error messages, for which people search.
 	regexp.MustCompile(`was the raft log corrupted|is outdated and cleared|errors \. New \( "auth: `),
 
