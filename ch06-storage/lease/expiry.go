@@ -67,6 +67,9 @@ func (c *core) promote(now time.Time, extend time.Duration) {
 			}
 		}
 		c.start(next.l, expiry, now)
+		if c.checkpointInterval > 0 && next.l.hasPlaceholder() {
+			c.checkpoints.set(next.l, now)
+		}
 	}
 }
 
@@ -170,7 +173,7 @@ func (c *core) dueCheckpoints(now time.Time, limit int) (list []checkpoint) {
 
 		c.scheduleCheckpoint(l, now)
 		if remaining := l.checkpointValue(now); remaining != l.remaining {
-			l.checkpointSent = true
+			l.checkpointSent = l.checkpointSent || remaining > 0
 			list = append(list, checkpoint{l.id, remaining})
 		}
 	}
@@ -185,11 +188,16 @@ func (l *lease) checkpointValue(now time.Time) (remaining int64) {
 		return l.remaining // the lease is about to be revoked, so leave its checkpoint unchanged
 	}
 	remaining = ceilSeconds(left)
-	if remaining >= l.ttl {
+	if remaining >= l.ttl || l.hasPlaceholder() {
 		return 0
 	}
 	return remaining
 }
+
+// hasPlaceholder reports whether the lease's checkpoint is one that [initAndRecover] has made up. A new primary
+// clears all of those immediately, in batches. If each renewal had to clear its own, a client with thousands
+// of leases would wait for as many commits, and its short leases would expire in the meantime.
+func (l *lease) hasPlaceholder() bool { return l.remaining == l.ttl }
 
 // scheduleCheckpoint schedules the lease's next checkpoint for one interval from now. If the lease
 // will expire before then, no checkpoint is scheduled, because it would not be worth a Raft entry.

@@ -134,8 +134,8 @@ func initAndRecover(b backend.Backend, cfg Config) (*core, error) {
 
 	// Other members may remember a checkpoint that is missing from the record. If this member renewed the
 	// lease without clearing that checkpoint, the next leader would expire the lease too early (regression
-	// L10). A lease that is long enough to have a checkpoint therefore gets one for its full TTL, which
-	// shortens nothing but makes the next renewal clear the checkpoints of all members. It also replaces a
+	// L10). A lease that is long enough to have a checkpoint therefore gets a placeholder for its full TTL,
+	// which shortens nothing but has to be cleared on all members before the next renewal. It also replaces a
 	// checkpoint on disk if CheckpointPersist is off, because a renewal would not have updated that one.
 	for _, l := range c.leases {
 		isPersisted := cfg.CheckpointPersist && l.remaining > 0

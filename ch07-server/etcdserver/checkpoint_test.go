@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"insideetcd/ch06-storage/lease"
 )
 
 // Regression L3: after a restart, the new leader gives every lease its full TTL again. With persistent
@@ -73,6 +75,34 @@ func TestRegression_L10_ARestartedLeaderClearsTheCheckpointsOfOthers(t *testing.
 			time.Sleep(29 * time.Second)
 			require.NotEqual(t, "<none>", get(t, leader, "lock"),
 				"L10: a lease must live as long as its renewal promised")
+		})
+	}
+}
+
+// A client's stream renews its leases one at a time. After a restart, the long leases must not need a commit
+// each, or the short lease behind them would expire.
+func TestAShortLeaseSurvivesBehindManyLongOnesAfterARestart(t *testing.T) {
+	const short = 2001 // the leases before it are long
+	for _, persist := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			cfg := NewInProcess().Config(t.TempDir(), "m1", "m1")
+			cfg.EnableLeaseCheckpoint, cfg.LeaseCheckpointPersist = true, persist
+			s := started(t, cfg)
+			for id := int64(1); id < short; id++ {
+				grant(t, s, id, 600)
+			}
+			grant(t, s, short, 5)
+			s.Stop()
+
+			s = started(t, cfg)
+			onSync(s, func() error {
+				time.Sleep(5 * time.Millisecond)
+				return nil
+			})
+			for id := range lease.ID(short) {
+				_, err := s.LeaseRenew(t.Context(), id+1)
+				require.NoError(t, err, "lease %d, persist %t", id+1, persist)
+			}
 		})
 	}
 }
