@@ -15,7 +15,7 @@ import (
 type diskLog struct {
 	*durable.Log
 	dir   string
-	owner string // stored as the log's metadata, to detect a directory that belongs to another member
+	owner string // stored as the log's metadata, to detect the directory of another member or cluster
 }
 
 // keepFiles is the minimum number of log segments, and of snapshot files, that a purge leaves on
@@ -24,16 +24,16 @@ const keepFiles = 5
 
 var _ raftexample.Log = (*diskLog)(nil)
 
-// errForeign means that the directory belongs to another member.
-var errForeign = errors.New("the log of another member")
+// errForeign means that the directory belongs to another member or cluster.
+var errForeign = errors.New("the directory belongs to another member or cluster")
 
 // openLog prepares a member's directory. The log itself is not opened until Load is called.
-func openLog(lg *slog.Logger, dir string, id uint64) (*diskLog, error) {
+func openLog(lg *slog.Logger, dir, owner string) (*diskLog, error) {
 	l, err := durable.New(durable.Config{Logger: lg, Dir: dir, KeepSegments: keepFiles, KeepSnapshots: keepFiles})
 	if err != nil {
 		return nil, fmt.Errorf("cannot use the directory %s (choose another with -dir): %w", dir, err)
 	}
-	return &diskLog{Log: l, dir: dir, owner: fmt.Sprintf("raftexample member %d", id)}, nil
+	return &diskLog{Log: l, dir: dir, owner: owner}, nil
 }
 
 // Load returns what the member has saved. If there is no log yet, it creates an empty one.
@@ -59,9 +59,8 @@ func (l *diskLog) load() (found durable.Found, err error) {
 	}
 	found, err = l.Log.Load(snapshot, 0) // raftexample has no database, so its consistent index is 0
 	if err == nil && string(found.Metadata) != l.owner {
-		return durable.Found{}, fmt.Errorf("name the right directory with -dir, or the right member with -id: "+
-			"%w: %s belongs to %q, but this is %q",
-			errForeign, l.dir, found.Metadata, l.owner)
+		return durable.Found{}, fmt.Errorf("%w: %s was created with %q; use those flags, or choose another -dir",
+			errForeign, l.dir, found.Metadata)
 	}
 	return found, err
 }

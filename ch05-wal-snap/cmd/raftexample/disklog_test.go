@@ -15,13 +15,13 @@ import (
 // missing. The test imitates such a log by saving a commit index of 9 with only entry 1.
 func TestALostTailIsRefused(t *testing.T) {
 	quiet, dir := slog.New(slog.DiscardHandler), filepath.Join(t.TempDir(), "member")
-	log, err := openLog(quiet, dir, 1)
+	log, err := openLog(quiet, dir, "-id 1")
 	require.NoError(t, err)
 	_, err = log.Load()
 	require.NoError(t, err)
 	require.NoError(t, log.Save(raftpb.HardState{Term: 2, Commit: 9}, []raftpb.Entry{{Term: 2, Index: 1}}))
 	require.NoError(t, log.Close())
-	log, err = openLog(quiet, dir, 1)
+	log, err = openLog(quiet, dir, "-id 1")
 	require.NoError(t, err)
 	defer log.Close()
 	_, err = raftexample.Start(raftexample.Config{
@@ -34,7 +34,7 @@ func TestALostTailIsRefused(t *testing.T) {
 func TestAnotherMembersLogIsRefused(t *testing.T) {
 	quiet, dir := slog.New(slog.DiscardHandler), filepath.Join(t.TempDir(), "member")
 	load := func(id uint64) (raftexample.Saved, error) {
-		log, err := openLog(quiet, dir, id)
+		log, err := openLog(quiet, dir, options{id: id}.owner())
 		require.NoError(t, err)
 		defer log.Close()
 		saved, err := log.Load()

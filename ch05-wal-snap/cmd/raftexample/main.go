@@ -2,20 +2,28 @@
 // snapshots. It can be killed at any moment without losing a write that it has acknowledged.
 //
 //	go run ./ch05-wal-snap/cmd/raftexample
-//	curl -X PUT --data-binary hello http://127.0.0.1:9121/kv/greeting
-//	curl http://127.0.0.1:9121/kv/greeting
 //
-// To run three members, start each in its own terminal:
+// That starts a cluster of one member, with its data in the directory raftexample-1. Use it from a second
+// terminal (on Windows, type curl.exe):
 //
-//	C=1=http://127.0.0.1:9121,2=http://127.0.0.1:9122,3=http://127.0.0.1:9123
-//	go run ./ch05-wal-snap/cmd/raftexample -id 1 -cluster $C
-//	go run ./ch05-wal-snap/cmd/raftexample -id 2 -cluster $C
-//	go run ./ch05-wal-snap/cmd/raftexample -id 3 -cluster $C
+//	curl --noproxy 127.0.0.1 -X PUT --data-binary hello http://127.0.0.1:9121/kv/greeting
+//	curl --noproxy 127.0.0.1 http://127.0.0.1:9121/kv/greeting
+//
+// A cluster of three members is a different cluster, so it needs its own ports and directories. Start each
+// member in its own terminal:
+//
+//	go run ./ch05-wal-snap/cmd/raftexample -id 1 -dir raftexample-b1 -cluster "1=http://127.0.0.1:9131,2=http://127.0.0.1:9132,3=http://127.0.0.1:9133"
+//	go run ./ch05-wal-snap/cmd/raftexample -id 2 -dir raftexample-b2 -cluster "1=http://127.0.0.1:9131,2=http://127.0.0.1:9132,3=http://127.0.0.1:9133"
+//	go run ./ch05-wal-snap/cmd/raftexample -id 3 -dir raftexample-b3 -cluster "1=http://127.0.0.1:9131,2=http://127.0.0.1:9132,3=http://127.0.0.1:9133"
+//	curl --noproxy 127.0.0.1 -X PUT --data-binary hi http://127.0.0.1:9131/kv/greeting
 //
 // To add a fourth member, first tell the cluster about it, and then start it:
 //
-//	curl -X POST -d http://127.0.0.1:9124 http://127.0.0.1:9121/members/4
-//	go run ./ch05-wal-snap/cmd/raftexample -id 4 -join -cluster $C,4=http://127.0.0.1:9124
+//	curl --noproxy 127.0.0.1 -X POST -d http://127.0.0.1:9134 http://127.0.0.1:9131/members/4
+//	go run ./ch05-wal-snap/cmd/raftexample -id 4 -dir raftexample-b4 -join -cluster "1=http://127.0.0.1:9131,2=http://127.0.0.1:9132,3=http://127.0.0.1:9133,4=http://127.0.0.1:9134"
+//	curl --noproxy 127.0.0.1 http://127.0.0.1:9134/kv/greeting
+//
+// Restart a member with the command that first started it. Its log records the later changes to the cluster.
 //
 // Clients and peers share one address, with no TLS or passwords, so use this command only on a
 // network that you trust. A member that has lost its directory must not restart under its old ID.
@@ -29,11 +37,13 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"maps"
 	"net"
 	"net/http"
 	"net/url"
 	"os"
 	"os/signal"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -70,11 +80,20 @@ type options struct {
 	traceFile string
 }
 
+// owner names the member and its cluster, in the form of the flags that select them.
+func (o options) owner() string {
+	var members []string
+	for _, id := range slices.Sorted(maps.Keys(o.cluster)) {
+		members = append(members, fmt.Sprintf("%d=%s", id, o.cluster[id]))
+	}
+	return fmt.Sprintf("-id %d -cluster %s", o.id, strings.Join(members, ","))
+}
+
 func parse(args []string, stderr io.Writer) (o options, err error) {
 	f := flag.NewFlagSet("raftexample", flag.ContinueOnError)
 	f.SetOutput(stderr)
 	f.Uint64Var(&o.id, "id", 1, "ID of this member, which must be positive")
-	cluster := f.String("cluster", "1=http://127.0.0.1:9121", "all members and where they listen: ID=URL,ID=URL")
+	cluster := f.String("cluster", "1=http://127.0.0.1:9121", "the members at the first start: ID=URL,ID=URL")
 	f.StringVar(&o.dir, "dir", "", "data directory of this member (default raftexample-ID)")
 	f.StringVar(&o.listen, "listen", "", "host:port to listen on (default: this member's address in -cluster)")
 	f.BoolVar(&o.join, "join", false, "join a running cluster, after adding this member with POST /members/ID")
@@ -141,7 +160,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) (err erro
 	}
 	defer listener.Close()
 
-	log, err := openLog(lg, o.dir, o.id)
+	log, err := openLog(lg, o.dir, o.owner())
 	if err != nil {
 		return err
 	}

@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"insideetcd/ch01-intro/support/testenv"
@@ -282,11 +283,11 @@ func TestAllMembersKilledAtOnceKeepAcknowledgedWrites(t *testing.T) {
 }
 
 // An invalid command line must fail with an error that says what is wrong or what to do. The first five cases
-// are malformed. The other four name an address that is in use, a locked log, a directory that cannot be
-// created, and another member's log.
+// are malformed. The others name an address that is in use, a locked log, a directory that cannot be
+// created, another member's log, and another cluster's.
 func TestStartupErrorsSuggestAFix(t *testing.T) {
 	dir, busy := t.TempDir(), filepath.Join(t.TempDir(), "busy")
-	holder, err := openLog(nil, busy, 1)
+	holder, err := openLog(nil, busy, "-id 1")
 	require.NoError(t, err)
 	_, err = holder.Load()
 	require.NoError(t, err)
@@ -305,7 +306,8 @@ func TestStartupErrorsSuggestAFix(t *testing.T) {
 		"-cluster 1=http://" + taken.Addr().String() + " -dir " + dir:         "choose another address with -listen",
 		"-cluster " + free + " -dir " + busy:                                  "another process uses",
 		"-cluster " + free + " -dir " + filepath.Join("process_test.go", "x"): "choose another with -dir",
-		"-id 2 -cluster 2=http://" + address + " -dir " + oneMembersLog(t):    "name the right directory with -dir",
+		"-id 2 -cluster 2=http://" + address + " -dir " + oneMembersLog(t):    `was created with "-id 1`,
+		"-cluster " + free + ",2=http://127.0.0.1:1 -dir " + oneMembersLog(t): "belongs to another member or cluster",
 	} {
 		flags, path, hasDir := strings.Cut(args, " -dir ") // the path may contain spaces
 		words := strings.Fields(flags)
@@ -320,6 +322,59 @@ func TestStartupErrorsSuggestAFix(t *testing.T) {
 		require.ErrorContains(t, err, want, args)
 	}
 	require.ErrorIs(t, run(t.Context(), []string{"-help"}, io.Discard, io.Discard), flag.ErrHelp)
+}
+
+// The test follows the instructions in the package comment, with free ports in place of the ones given there.
+func TestTheCommandsInThePackageCommentWorkInOrder(t *testing.T) {
+	source, err := os.ReadFile("main.go")
+	require.NoError(t, err)
+	comment, _, _ := strings.Cut(string(source), "package main")
+	for _, port := range []string{"9121", "9131", "9132", "9133", "9134"} {
+		address := loopback.Free(t)
+		comment = strings.ReplaceAll(comment, "127.0.0.1:"+port, address)
+		if port == "9121" { // this address is the default
+			comment = strings.Replace(comment, "/raftexample\n", "/raftexample -cluster 1=http://"+address+"\n", 1)
+		}
+	}
+
+	t.Chdir(t.TempDir())
+	var members sync.WaitGroup
+	t.Cleanup(members.Wait)
+	var printed []string
+	for line := range strings.Lines(comment) {
+		words := strings.Fields(strings.ReplaceAll(line, `"`, ""))
+		switch {
+		case strings.HasPrefix(line, "//\tgo run "):
+			args := append(words[4:], "-tick=10ms")
+			members.Go(func() { assert.NoError(t, run(t.Context(), args, io.Discard, io.Discard), line) })
+		case strings.HasPrefix(line, "//\tcurl "):
+			printed = append(printed, curl(t, words[4:]))
+		}
+	}
+	require.Equal(t, []string{"", "hello", "", "", "hi"}, printed)
+}
+
+// curl repeats a request until it succeeds, and returns the body of the response. The arguments are a URL,
+// which may be preceded by -X METHOD -d BODY.
+func curl(t *testing.T, args []string) string {
+	method, body := http.MethodGet, ""
+	if len(args) > 1 {
+		method, body = args[1], args[3]
+	}
+
+	var printed []byte
+	require.EventuallyWithT(t, func(t *assert.CollectT) {
+		request, err := http.NewRequest(method, args[len(args)-1], strings.NewReader(body))
+		require.NoError(t, err)
+		request.Close = true
+		response, err := http.DefaultClient.Do(request)
+		require.NoError(t, err)
+		defer response.Body.Close()
+		printed, err = io.ReadAll(response.Body)
+		require.NoError(t, err)
+		require.Less(t, response.StatusCode, 300, "%s", printed)
+	}, time.Minute, 10*time.Millisecond)
+	return string(printed)
 }
 
 // oneMembersLog returns a directory that member 1 has used.
