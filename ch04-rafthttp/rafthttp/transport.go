@@ -369,6 +369,17 @@ func (t *Transport) ActiveSince(id ids.ID) time.Time {
 	return time.Time{}
 }
 
+// Peers returns the URL that is currently used for each peer. It leaves out remotes.
+func (t *Transport) Peers() map[ids.ID]url.URL {
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	urls := map[ids.ID]url.URL{}
+	for id, p := range t.peers {
+		urls[id], _ = p.picker.pick()
+	}
+	return urls
+}
+
 // ActivePeers implements Transporter.
 func (t *Transport) ActivePeers() (n int) {
 	t.mu.RLock()

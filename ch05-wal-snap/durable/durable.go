@@ -21,6 +21,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"insideetcd/ch01-intro/chanlock"
 	"insideetcd/ch03-etcdraft/raftpb"
 	"insideetcd/ch05-wal-snap/fileutil"
 	"insideetcd/ch05-wal-snap/snap"
@@ -65,7 +66,7 @@ type Log struct {
 	snapshotter *snap.Snapshotter
 	saving      atomic.Bool // whether a call to Save is in progress
 
-	mu       fileutil.Mutex // guards the following fields
+	mu       chanlock.Mutex // guards the following fields
 	commit   uint64         // the last HardState.Commit that was saved
 	recorded walpb.Snapshot // the newest snapshot that the log has a record of
 	valid    walpb.Snapshot // the newest valid snapshot; the segments that it replaces have been unlocked
@@ -84,7 +85,7 @@ func New(cfg Config) (*Log, error) {
 		cfg.WALDir = filepath.Join(cfg.Dir, "wal")
 	}
 
-	l := &Log{cfg: cfg, lg: cfg.Logger, mu: fileutil.NewMutex()}
+	l := &Log{cfg: cfg, lg: cfg.Logger, mu: chanlock.NewMutex()}
 	if err := fileutil.TouchDirAllIn(cfg.FS, l.SnapDir()); err != nil {
 		return nil, err
 	}

@@ -65,19 +65,3 @@ func SyncDir(dir string) error {
 	}
 	return d.Sync()
 }
-
-// A Mutex is a lock that may be held while a file is being synced. It is built on a channel for the
-// sake of tests that run in virtual time (testing/synctest) and simulate a slow sync by sleeping.
-// The virtual clock advances while goroutines are blocked on channels, but not while a goroutine is
-// blocked on a sync.Mutex. A goroutine that slept while holding a contended sync.Mutex would
-// therefore never wake up.
-type Mutex chan struct{}
-
-// NewMutex returns an unlocked Mutex.
-func NewMutex() Mutex { return make(Mutex, 1) }
-
-// Lock waits until m is unlocked, and locks it.
-func (m Mutex) Lock() { m <- struct{}{} }
-
-// Unlock unlocks m.
-func (m Mutex) Unlock() { <-m }

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"insideetcd/ch01-intro/api/wire"
+	"insideetcd/ch01-intro/chanlock"
 	"insideetcd/ch03-etcdraft/raftpb"
 	"insideetcd/ch05-wal-snap/fileutil"
 	"insideetcd/ch05-wal-snap/snap/snappb"
@@ -42,7 +43,7 @@ type Snapshotter struct {
 	dir string
 	fs  fileutil.FS
 
-	mu       fileutil.Mutex // held while a .snap.db file is created or removed
+	mu       chanlock.Mutex // held while a .snap.db file is created or removed
 	received uint64         // number of databases received, used to make temporary names unique
 }
 
@@ -54,7 +55,7 @@ func NewOn(fsys fileutil.FS, lg *slog.Logger, dir string) *Snapshotter {
 	if lg == nil {
 		lg = slog.Default()
 	}
-	return &Snapshotter{mu: fileutil.NewMutex(), lg: lg, dir: dir, fs: fsys}
+	return &Snapshotter{mu: chanlock.NewMutex(), lg: lg, dir: dir, fs: fsys}
 }
 
 // FileName returns the file name for the snapshot with the given term and index.

@@ -12,8 +12,8 @@
 //
 //  1. Choose a snapshot to start from. [ValidSnapshotEntries] lists the candidates, and the zero
 //     [walpb.Snapshot] means the beginning of the log.
-//  2. Call [Config.Open] and then [WAL.ReadAll], which returns the entries after that snapshot.
-//  3. If ReadAll fails with [ErrTorn], close the log, call [Config.Repair], and go back to step 2.
+//  2. Call [Open] and then [WAL.ReadAll], which returns the entries after that snapshot.
+//  3. If ReadAll fails with [ErrTorn], close the log, call [Repair], and go back to step 2.
 //  4. Call [CheckComplete] to make sure that no entries are missing from the end.
 //
 // Then call [WAL.Save] for each Ready. After writing a snapshot file, record it with

@@ -28,7 +28,7 @@ var (
 	// detect the mismatch, because the checksum does not cover the type.
 	ErrWrongType = errors.New("wal: the type of a record does not fit its data")
 
-	// ErrTorn means that a crash left the last write incomplete. [Config.Repair] removes what is unreadable.
+	// ErrTorn means that a crash left the last write incomplete. [Repair] removes what is unreadable.
 	ErrTorn = errors.New("wal: torn write at the end of the log")
 
 	// ErrLostEntries means that entries which had been synced are missing from the end of the log.
@@ -37,8 +37,8 @@ var (
 	// ErrClosed is returned when a log is written to after Close.
 	ErrClosed = errors.New("wal: closed")
 
-	// ErrNotReadable is returned when ReadAll is called a second time, or on a newly created log.
-	ErrNotReadable = errors.New("wal: nothing to read: a log is read once, after it was opened")
+	// ErrDecoderNotFound is returned when ReadAll is called a second time, or on a newly created log.
+	ErrDecoderNotFound = errors.New("wal: nothing to read: a log is read once, after it was opened")
 
 	// ErrNotWritable is returned when a log is written to before ReadAll has succeeded, or when it
 	// was opened with [OpenForRead].
@@ -46,7 +46,7 @@ var (
 )
 
 // A DamageError describes the place at which a log stops being readable. Use errors.Is(err, ErrTorn)
-// to find out whether [Config.Repair] can fix the damage.
+// to find out whether [Repair] can fix the damage.
 type DamageError struct {
 	File   string // path of the segment
 	Offset int64  // byte offset of the unreadable frame

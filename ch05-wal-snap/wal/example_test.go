@@ -58,7 +58,7 @@ func Example() {
 	must(w.Save(raftpb.HardState{Term: 1, Vote: 1}, []raftpb.Entry{{Index: 1, Term: 1, Data: []byte("put a")}}))
 	must(w.Close())
 
-	w, err = wal.Config{}.Open(dir, walpb.Snapshot{}) // from the beginning
+	w, err = wal.Open(nil, dir, walpb.Snapshot{}) // from the beginning
 	must(err)
 	defer w.Close()
 	metadata, state, entries, err := w.ReadAll() // from here on, Save may be called again
@@ -68,7 +68,7 @@ func Example() {
 }
 
 // This example shows a complete restart after a crash has torn the last record.
-func ExampleConfig_Repair() {
+func ExampleRepair() {
 	dir, err := os.MkdirTemp("", "wal")
 	must(err)
 	defer os.RemoveAll(dir)
@@ -97,10 +97,8 @@ func ExampleConfig_Repair() {
 	must(err)
 	_, state, entries, err := w.ReadAll()
 	if errors.Is(err, wal.ErrTorn) {
-		fmt.Println("repairing a torn record")
 		must(w.Close())
-		_, err = c.Repair(dir)
-		must(err)
+		fmt.Println("repaired a torn record:", wal.Repair(c.Logger, dir))
 
 		w, err = c.Open(dir, start)
 		must(err)
@@ -113,8 +111,46 @@ func ExampleConfig_Repair() {
 	must(wal.CheckComplete(lastIndex, state.Commit, 0))
 	fmt.Println("the log ends at entry", lastIndex)
 	// Output:
-	// repairing a torn record
+	// repaired a torn record: true
 	// the log ends at entry 1
+}
+
+// Verify can check a log while its writer has it open.
+func ExampleVerify() {
+	dir, err := os.MkdirTemp("", "wal")
+	must(err)
+	defer os.RemoveAll(dir)
+	w, err := wal.Create(nil, dir, nil)
+	must(err)
+	defer w.Close()
+	save(w, 1, 0, 1, 3)
+
+	fmt.Println(wal.Verify(nil, dir, walpb.Snapshot{}))
+	fmt.Println(wal.Verify(nil, dir, walpb.Snapshot{Index: 2, Term: 1}))
+	// Output:
+	// <nil>
+	// wal: snapshot not found: index 2, term 1
+}
+
+// Save does not sync a change to the commit index alone. Sync makes that change survive a power failure too.
+func ExampleWAL_Sync() {
+	c, w := exampleLog()
+	save(w, 1, 0, 1, 1)
+	must(w.Save(raftpb.HardState{Term: 1, Commit: 1}, nil))
+	must(w.Sync())
+
+	disk := c.FS.(*simdisk.Disk)
+	disk.Stop()
+	_ = w.Close() // fails, because the disk has stopped
+	disk.PowerCut(simdisk.InOrder)
+
+	w, err := c.Open("wal", walpb.Snapshot{})
+	must(err)
+	defer w.Close()
+	_, state, _, err := w.ReadAll()
+	must(err)
+	fmt.Println("commit", state.Commit)
+	// Output: commit 1
 }
 
 // A segment is named after its position in the sequence and the first entry that it may contain

@@ -35,13 +35,25 @@ func (c Config) Scan(dir string, visit func(Location, walpb.Record) error) error
 	})
 }
 
+// Verify reads the log in dir from snap to its end, and returns the error of [WAL.ReadAll]. Like
+// [OpenForRead], it takes no locks and accepts an incomplete last record.
+func Verify(lg *slog.Logger, dir string, snap walpb.Snapshot) error {
+	w, err := OpenForRead(lg, dir, snap)
+	if err != nil {
+		return err
+	}
+	defer w.Close()
+	_, _, _, err = w.ReadAll()
+	return err
+}
+
 // ValidSnapshotEntries returns the snapshots that a member can start from, in the order in which the
 // log records them. A snapshot qualifies only if the last HardState has a Commit of at least the
 // snapshot's index. Otherwise the member crashed before it had finished saving the Ready that
 // contained the snapshot. A partly written last record is ignored, because it was never acknowledged.
 //
 // After such a crash, the member may receive the snapshot's entries one by one, and so commit the
-// snapshot's index after all. Even then, the snapshot is left out if [Config.Open], starting from that
+// snapshot's index after all. Even then, the snapshot is left out if [Open], starting from that
 // index, would skip the segment that holds the snapshot's record.
 func ValidSnapshotEntries(lg *slog.Logger, dir string) ([]walpb.Snapshot, error) {
 	return Config{Logger: lg}.ValidSnapshotEntries(dir)

@@ -11,6 +11,11 @@ import (
 	"insideetcd/ch05-wal-snap/wal/walpb"
 )
 
+// Open opens the log in dir, as [Config.Open] describes. If lg is nil, the default logger is used.
+func Open(lg *slog.Logger, dir string, snap walpb.Snapshot) (*WAL, error) {
+	return Config{Logger: lg}.Open(dir, snap)
+}
+
 // Open opens the log in dir (book §5.1.2). The caller must read it with [WAL.ReadAll] before
 // appending to it. Reading starts at snap, which must be either a snapshot that was recorded with
 // [WAL.SaveSnapshot] or the zero Snapshot, which means the beginning of the log.
@@ -42,7 +47,7 @@ func (c Config) Open(dir string, snap walpb.Snapshot) (*WAL, error) {
 	return w, nil
 }
 
-// OpenForRead is like [Config.Open], but the log can only be read. It takes no locks, so another process
+// OpenForRead is like [Open], but the log can only be read. It takes no locks, so another process
 // may be writing the log at the same time. For that reason ReadAll treats an incomplete last record
 // as the end of the log rather than as an error.
 func OpenForRead(lg *slog.Logger, dir string, snap walpb.Snapshot) (*WAL, error) {

@@ -14,10 +14,10 @@ import (
 )
 
 // ReadAll reads the log to its end (book §5.1.3). It returns the metadata, the last HardState, and
-// the entries that follow the snapshot passed to [Config.Open]. Once ReadAll has succeeded, a log opened with
+// the entries that follow the snapshot passed to [Open]. Once ReadAll has succeeded, a log opened with
 // Open can be appended to.
 //
-// If the log is damaged, ReadAll returns a [*DamageError], which matches [ErrTorn] if [Config.Repair] can
+// If the log is damaged, ReadAll returns a [*DamageError], which matches [ErrTorn] if [Repair] can
 // fix the damage. If the log has no record of the snapshot, or records a different term for it, the
 // error wraps [ErrSnapshotNotFound] or [ErrSnapshotMismatch]. After an error, the log can only be
 // closed.
@@ -28,7 +28,7 @@ func (w *WAL) ReadAll() (metadata []byte, state raftpb.HardState, ents []raftpb.
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.decoder == nil {
-		return nil, raftpb.HardState{}, nil, ErrNotReadable
+		return nil, raftpb.HardState{}, nil, ErrDecoderNotFound
 	}
 	d := w.decoder
 	w.decoder = nil
@@ -173,8 +173,7 @@ func (r *replay) entry(data []byte) error {
 	if err := e.UnmarshalAliased(data); err != nil {
 		return fmt.Errorf("%w: %w", ErrWrongType, err)
 	}
-	// A real entry has a term and a known type, and a membership change is never empty.
-	if e.Term == 0 || e.Type == raftpb.EntryConfChange && len(e.Data) == 0 || e.Type > raftpb.EntryConfChangeV2 {
+	if !isPlausible(&e) {
 		return fmt.Errorf("%w: %x is not an entry", ErrWrongType, data[:min(len(data), 64)])
 	}
 
@@ -190,6 +189,13 @@ func (r *replay) entry(data []byte) error {
 		r.baseTerm = e.Term
 	}
 	return nil
+}
+
+// isPlausible reports whether Raft could have produced e. A real entry has a term and a known type, and a
+// membership change is never empty.
+func isPlausible(e *raftpb.Entry) bool {
+	isEmptyChange := e.Type == raftpb.EntryConfChange && len(e.Data) == 0
+	return e.Term != 0 && e.Type <= raftpb.EntryConfChangeV2 && !isEmptyChange
 }
 
 // place adds an entry that comes after the snapshot. If there is already an entry with the same

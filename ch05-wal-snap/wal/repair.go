@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"math"
 	"os"
 	"path/filepath"
@@ -28,6 +29,17 @@ func (r RepairReport) String() string {
 		return "nothing to repair"
 	}
 	return fmt.Sprintf("cut %s off at byte %d (%v); the original is in %s", r.File, r.Offset, r.Reason, r.Backup)
+}
+
+// Repair is like [Config.Repair], but has the same result as etcd's function. It returns true if it has repaired
+// the log or found nothing to repair. Otherwise it logs the error and returns false.
+func Repair(lg *slog.Logger, dir string) bool {
+	c := Config{Logger: lg}.withDefaults()
+	_, err := c.Repair(dir)
+	if err != nil {
+		c.Logger.Warn("cannot repair the write-ahead log", "error", err)
+	}
+	return err == nil
 }
 
 // Repair removes a torn (partly written) record, and anything after it, from the log in dir. It first

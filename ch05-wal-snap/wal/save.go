@@ -1,6 +1,9 @@
 package wal
 
 import (
+	"errors"
+	"fmt"
+
 	"insideetcd/ch03-etcdraft/raftpb"
 	"insideetcd/ch05-wal-snap/wal/walpb"
 )
@@ -14,10 +17,15 @@ import (
 // Commit alone is normally not synced, because a member can learn the commit index again after a
 // crash. The exception is a Commit that reaches the index of the latest recorded snapshot, since
 // that makes the snapshot valid, meaning that a restart can use it.
+//
+// If [WAL.ReadAll] would take the new records for damage, Save writes nothing and returns an error.
 func (w *WAL) Save(st raftpb.HardState, ents []raftpb.Entry) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if err := w.writable(); err != nil {
+		return err
+	}
+	if err := w.checkReadable(st, ents); err != nil {
 		return err
 	}
 
@@ -48,6 +56,28 @@ func (w *WAL) Save(st raftpb.HardState, ents []raftpb.Entry) error {
 		return nil
 	}
 	return w.fail(w.cut())
+}
+
+// checkReadable returns an error if the log could not be read again after st and ents were appended.
+func (w *WAL) checkReadable(st raftpb.HardState, ents []raftpb.Entry) error {
+	if st.Term == 0 && st != (raftpb.HardState{}) {
+		return errors.New("wal: cannot save a HardState without a term")
+	}
+
+	last := w.enti
+	for i := range ents {
+		e := &ents[i]
+		if !isPlausible(e) {
+			return fmt.Errorf("wal: cannot save entry %d: it needs a term, a known type, and data if it is a ConfChange",
+				e.Index)
+		}
+		if e.Index > last+1 {
+			return fmt.Errorf("wal: cannot save entry %d after entry %d: first save the missing entries or a snapshot",
+				e.Index, last)
+		}
+		last = e.Index
+	}
+	return nil
 }
 
 // saveSnapshotCommit writes an extra HardState that commits the latest snapshot, ahead of the

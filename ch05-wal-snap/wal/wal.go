@@ -14,7 +14,7 @@ import (
 )
 
 // A WAL is an open write-ahead log. A log returned by [Create] is ready for appending, whereas one
-// returned by [Config.Open] must first be read with [WAL.ReadAll]. A WAL is safe for concurrent use.
+// returned by [Open] must first be read with [WAL.ReadAll]. A WAL is safe for concurrent use.
 //
 // Invariants:
 //  1. When Save or SaveSnapshot has synced and returned nil, everything saved so far survives a
@@ -92,6 +92,17 @@ func (w *WAL) fail(err error) error {
 			w.path(w.tail().name), err)
 	}
 	return w.failed
+}
+
+// Sync makes all the records that have been saved so far durable, including a HardState that [WAL.Save]
+// did not need to sync.
+func (w *WAL) Sync() error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if err := w.writable(); err != nil {
+		return err
+	}
+	return w.fail(w.sync())
 }
 
 func (w *WAL) sync() error {

@@ -127,7 +127,7 @@ func TestOpenNamesWhatIsMissing(t *testing.T) {
 func TestALogIsReadOnceAndBeforeWriting(t *testing.T) {
 	w := newLog(t, 4096)
 	_, _, _, err := w.ReadAll()
-	require.ErrorIs(t, err, ErrNotReadable, "a log that was just created cannot be read")
+	require.ErrorIs(t, err, ErrDecoderNotFound, "a log that was just created cannot be read")
 	require.NoError(t, w.Close())
 	require.ErrorIs(t, w.Save(state(1, 1, 1), nil), ErrClosed)
 	require.NoError(t, w.Close(), "closing twice should succeed")
@@ -140,7 +140,7 @@ func TestALogIsReadOnceAndBeforeWriting(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, w.Save(state(1, 1, 1), nil))
 	_, _, _, err = w.ReadAll()
-	require.ErrorIs(t, err, ErrNotReadable, "a log can be read only once")
+	require.ErrorIs(t, err, ErrDecoderNotFound, "a log can be read only once")
 }
 
 func TestReaderNeedsNoLockAndCannotWrite(t *testing.T) {
@@ -304,7 +304,7 @@ func TestReadingStartsAtARecordedSnapshot(t *testing.T) {
 
 func TestMissingEntryIsRefused(t *testing.T) {
 	w := newLog(t, 4096)
-	require.NoError(t, w.Save(raftpb.HardState{}, []raftpb.Entry{entry(1, 1), entry(3, 1)}))
+	require.NoError(t, w.append(raftpb.HardState{}, false, []raftpb.Entry{entry(1, 1), entry(3, 1)})) // Save would refuse
 	require.NoError(t, w.Close())
 	_, err := reopen(w.dir)
 	require.ErrorIs(t, err, ErrSliceOutOfRange)
@@ -473,4 +473,33 @@ func TestRepairWarnsHowMuchItDiscards(t *testing.T) {
 	endOfLastValue := int64(bytes.LastIndexByte(segment, 'x') + 1)
 	require.Contains(t, logged.String(), fmt.Sprintf("discarded_bytes=%d ", endOfLastValue-report.Offset))
 	require.Contains(t, logged.String(), "faulty disk")
+}
+
+// A refused Save writes nothing, not even its valid entries, and leaves the log usable.
+func TestSaveRefusesWhatReadAllWouldRefuse(t *testing.T) {
+	c := Config{FS: simdisk.New(1), SegmentBytes: 4096}
+	w, err := c.Create("wal", nil)
+	require.NoError(t, err)
+	first := raftpb.Entry{Index: 1, Term: 1}
+
+	require.ErrorContains(t, w.Save(raftpb.HardState{Commit: 1}, []raftpb.Entry{first}), "without a term")
+	require.ErrorContains(t, w.Save(raftpb.HardState{}, []raftpb.Entry{{Index: 2, Term: 1}}), "entry 2 after entry 0")
+	for name, second := range map[string]raftpb.Entry{
+		"no term":      {Index: 2},
+		"unknown type": {Index: 2, Term: 1, Type: raftpb.EntryConfChangeV2 + 1},
+		"empty change": {Index: 2, Term: 1, Type: raftpb.EntryConfChange},
+		"gap":          {Index: 3, Term: 1},
+	} {
+		require.ErrorContains(t, w.Save(raftpb.HardState{}, []raftpb.Entry{first, second}), "cannot save entry", name)
+	}
+	require.NoError(t, w.Save(raftpb.HardState{Term: 2}, nil))
+	require.NoError(t, w.Close())
+
+	w, err = c.Open("wal", walpb.Snapshot{})
+	require.NoError(t, err)
+	defer w.Close()
+	_, state, entries, err := w.ReadAll()
+	require.NoError(t, err)
+	require.Equal(t, raftpb.HardState{Term: 2}, state)
+	require.Empty(t, entries)
 }

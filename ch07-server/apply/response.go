@@ -2,6 +2,7 @@ package apply
 
 import (
 	"sync"
+	"testing"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch01-intro/api/mvccpb"
@@ -69,6 +70,9 @@ func (r *RangeResponse) Pieces() (before, kvs, after []byte) {
 // Recycle lets a later response reuse the memory of r's key-value pairs. Calling it is optional. Neither
 // r nor its pieces may be used afterward.
 func (r *RangeResponse) Recycle() {
+	if testing.Testing() {
+		clear(r.kvs) // so that a later use fails every time, and not only when the buffer has been reused
+	}
 	if b := r.kvs; cap(b) >= minPooledBytes {
 		buffers.Put(&b)
 	}

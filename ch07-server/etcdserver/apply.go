@@ -133,7 +133,8 @@ func (s *EtcdServer) reportConfChange(cc raftpb.ConfChange) error {
 
 // An applyQueue carries committed entries from the raftNode to the apply loop. Adding to the queue
 // never blocks. The apply loop takes everything that is waiting as one batch, and the next batch
-// builds up in the meantime. The backpressure in limit_backlog.go keeps the queue from growing forever.
+// builds up in the meantime. The backpressure in limit_backlog.go limits the size of the queue, except
+// while a snapshot is being installed.
 //
 // Invariant: if a snapshot is waiting, all waiting entries come after it in the log.
 type applyQueue struct {
@@ -146,6 +147,8 @@ type applyQueue struct {
 
 	// The queue never becomes full while a snapshot is being installed. If the member refused the entries that
 	// follow the snapshot, the leader could discard them meanwhile, and would have to send one snapshot after another.
+	// A higher limit would have the same effect on a larger database. So, as in etcd, everything that the cluster
+	// writes during an installation stays in memory, however long the installation takes.
 	installing atomic.Bool
 
 	// The full field is nil while the queue has room. Otherwise it points to a context that expires

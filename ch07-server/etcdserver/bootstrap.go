@@ -17,6 +17,7 @@ import (
 	"insideetcd/ch05-wal-snap/fileutil"
 	"insideetcd/ch05-wal-snap/wal"
 	"insideetcd/ch06-storage/backend"
+	"insideetcd/ch07-server/api/peerhttp"
 	"insideetcd/ch07-server/membership"
 	"insideetcd/ch07-server/statemachine"
 )
@@ -41,8 +42,8 @@ type bootstrapped struct {
 	log         *durable.Log
 	raftStorage *raft.MemoryStorage
 	node        raft.Node
-	commit      uint64 // Raft's commit index at startup
-	origin      string // whether the member began empty or from a restored backup; see findOrigin
+	commit      uint64          // Raft's commit index at startup
+	origin      peerhttp.Origin // whether the member began empty or from a restored backup; see findOrigin
 
 	// contradicted receives the details if the Raft node stops because a message from the leader
 	// contradicts this member's log.

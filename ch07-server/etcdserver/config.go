@@ -10,6 +10,7 @@ import (
 
 	"insideetcd/ch01-intro/hop"
 	"insideetcd/ch01-intro/version"
+	"insideetcd/ch04-rafthttp/rafthttp"
 	"insideetcd/ch04-rafthttp/transport"
 	"insideetcd/ch05-wal-snap/fileutil"
 	"insideetcd/ch05-wal-snap/wal"
@@ -134,6 +135,9 @@ type ServerConfig struct {
 	PeerTLSInfo transport.TLSInfo // if empty, peers communicate without TLS
 	PeerDial    transport.Dialer  // if nil, peers are dialed over TCP
 	LogFS       fileutil.FS       // holds the log and the snapshots; if nil, the real file system is used
+
+	// WrapTransport, if not nil, lets a simulation check the member's messages before they are sent.
+	WrapTransport func(*rafthttp.Transport) rafthttp.Transporter
 
 	Logger *slog.Logger
 	Hop    hop.Hook // is called at each step of a request; if nil, requests are not traced

@@ -36,7 +36,7 @@ const (
 type peerCluster struct {
 	id      ids.ID
 	members []*membership.Member // sorted by ID
-	origin  string               // the data that the responding member started with; see findOrigin
+	origin  peerhttp.Origin      // the data that the responding member started with; see findOrigin
 }
 
 // askPeers asks the peers at urls to describe the cluster, one after another, and calls good with
@@ -66,7 +66,7 @@ func askPeer(ctx context.Context, cfg *ServerConfig, timeout time.Duration, peer
 		return nil, err
 	}
 
-	c.origin = header.Get(peerhttp.OriginHeader)
+	c.origin = peerhttp.ReadOrigin(header)
 	c.id, err = ids.Parse(header.Get(clusterIDField))
 	if err != nil {
 		return nil, fmt.Errorf("%s reports an invalid cluster ID %q: %w", peerURL, header.Get(clusterIDField), err)

@@ -15,6 +15,7 @@ import (
 	"insideetcd/ch03-etcdraft/raft"
 	"insideetcd/ch03-etcdraft/raftpb"
 	"insideetcd/ch04-rafthttp/rafthttp"
+	"insideetcd/ch07-server/api/peerhttp"
 	"insideetcd/ch07-server/membership"
 )
 
@@ -120,7 +121,7 @@ type lostLogCheck struct {
 	cfg     *ServerConfig
 	self    ids.ID
 	cluster ids.ID
-	origin  string          // whether this member began empty or from a backup; see findOrigin
+	origin  peerhttp.Origin // whether this member began empty or from a backup; see findOrigin
 	urls    func() []string // returns the known peer URLs of the other members
 	stop    func(error)     // stops this member
 
@@ -136,7 +137,7 @@ type lostLogCheck struct {
 var errPastUnknown = errors.New("it is not known yet whether this member has run before: " +
 	"the sender must be reachable at its peer URL")
 
-func newLostLogCheck(cfg *ServerConfig, self, cluster ids.ID, origin string,
+func newLostLogCheck(cfg *ServerConfig, self, cluster ids.ID, origin peerhttp.Origin,
 	urls func() []string, stop func(error)) *lostLogCheck {
 	return &lostLogCheck{
 		cfg:     cfg,
@@ -318,40 +319,30 @@ func announced(id ids.ID, entries []raftpb.Entry) (found *membership.Attributes)
 	return found
 }
 
-// A member's origin describes the keys it had before it received its first entry from a leader.
+// findOrigin returns the data that this member began with, as far as the member can still tell. It must
+// be called before any entry is saved or applied.
+//
 // Raft cannot see a difference in origins, because the log of a restored member and the log of a
 // new one end at the same index and term. If an operator restored a snapshot on just one member,
 // all members would accept the same entries but hold different keys. lostLogCheck compares origins
 // to prevent that.
-//
-// A member may know only the beginning of the text that describes its origin, or none of it. That is
-// the case for an etcd 3.4 member, and for one that joins a cluster or restarts from a later snapshot.
-// Two origins therefore count as equal if one is a prefix of the other.
-const (
-	originEmpty    = "no keys"
-	originRestored = "a restored snapshot"
-)
-
-// findOrigin describes the data that this member began with: no keys, or a restored snapshot. The
-// description is incomplete or empty if the member can no longer tell. findOrigin must be called
-// before any entry is saved or applied.
-func (b *bootstrapped) findOrigin() string {
+func (b *bootstrapped) findOrigin() peerhttp.Origin {
 	sn, _ := b.raftStorage.Snapshot() // cannot fail for a MemoryStorage
 	revision := b.machine.KV().Rev()
 	switch {
 	case sn.Metadata.Index == 0 && b.commit > 0:
-		return originEmpty
+		return peerhttp.Origin{Kind: peerhttp.OriginEmpty}
 	case sn.Metadata.Term != initialTerm || revision == 1:
-		return ""
+		return peerhttp.Origin{}
 	case lastTerm(b.raftStorage) == initialTerm:
-		return fmt.Sprintf("%s (revision %d)", originRestored, revision)
+		return peerhttp.Origin{Kind: peerhttp.OriginRestored, Revision: revision}
 	}
-	return originRestored
+	return peerhttp.Origin{Kind: peerhttp.OriginRestored}
 }
 
 // Origin describes the data that this member began with (no keys, or a restored snapshot), so that
 // peers can check that they began with the same data.
-func (v PeerView) Origin() string { return v.server.r.lostLog.origin }
+func (s *EtcdServer) Origin() peerhttp.Origin { return s.r.lostLog.origin }
 
 // checkOrigins returns an error and stops this member if a peer began with different data, for
 // example because only one of the two was restored from a snapshot. There is one exception. If the
@@ -359,7 +350,7 @@ func (v PeerView) Origin() string { return v.server.r.lostLog.origin }
 // only rejects that peer's messages.
 func (l *lostLogCheck) checkOrigins(sender ids.ID, heard map[string]*peerCluster) error {
 	for url, c := range heard {
-		if c == nil || strings.HasPrefix(c.origin, l.origin) || strings.HasPrefix(l.origin, c.origin) {
+		if c == nil || !c.origin.Contradicts(l.origin) {
 			continue
 		}
 
@@ -367,7 +358,7 @@ func (l *lostLogCheck) checkOrigins(sender ids.ID, heard map[string]*peerCluster
 			"run 'etcdctl snapshot restore' with the same file for every member, each into a new data directory",
 			l.origin, url, c.origin)
 		hasRun := slices.ContainsFunc(c.members, func(m *membership.Member) bool { return len(m.ClientURLs) > 0 })
-		if c.origin != originEmpty || hasRun {
+		if c.origin.Kind != peerhttp.OriginEmpty || hasRun {
 			l.stop(err)
 			return err
 		}

@@ -46,6 +46,9 @@ func (s *EtcdServer) connect(remotes []*membership.Member) error {
 	}
 
 	s.transport = t
+	if s.Cfg.WrapTransport != nil {
+		s.transport = s.Cfg.WrapTransport(t)
+	}
 	for _, m := range remotes {
 		t.AddRemote(m.ID, m.PeerURLs)
 	}

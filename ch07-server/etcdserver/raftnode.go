@@ -9,12 +9,12 @@ import (
 	"sync/atomic"
 	"time"
 
+	"insideetcd/ch01-intro/chanlock"
 	"insideetcd/ch01-intro/hop"
 	"insideetcd/ch01-intro/ids"
 	"insideetcd/ch03-etcdraft/raft"
 	"insideetcd/ch03-etcdraft/raftpb"
 	"insideetcd/ch05-wal-snap/durable"
-	"insideetcd/ch05-wal-snap/fileutil"
 	"insideetcd/ch05-wal-snap/snap"
 	"insideetcd/ch07-server/membership"
 )
@@ -63,7 +63,7 @@ type raftNode struct {
 	toSave       chan plannedReady // has room for one Ready, and Raft never hands out two
 	saveLoopDone chan struct{}
 
-	sendMu fileutil.Mutex // held by the send method, which both loops call
+	sendMu chanlock.Mutex // held by the send method, which both loops call
 	sender *messageSender
 
 	term, lead      atomic.Uint64
@@ -117,7 +117,7 @@ func newRaftNode(cfg *ServerConfig, b *bootstrapped, sender *messageSender,
 		applyq:        newApplyQueue(cmp.Or(cfg.MaxWaitingBytes, maxWaitingBytes), cfg.ReqTimeout()),
 		toSave:        make(chan plannedReady, 1),
 		saveLoopDone:  make(chan struct{}),
-		sendMu:        fileutil.NewMutex(),
+		sendMu:        chanlock.NewMutex(),
 		applied:       applied,
 		startCommit:   b.commit,
 		contradicted:  b.contradicted,

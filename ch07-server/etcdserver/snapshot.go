@@ -40,7 +40,7 @@ func (s *EtcdServer) triggerSnapshot() {
 // Invariants:
 //  1. At most one snapshot is being saved at a time.
 //  2. While a snapshot is being sent, the in-memory log is not truncated, because the receiver will
-//     need the entries that follow the snapshot.
+//     need the entries that follow the snapshot. As in etcd, nothing limits the log's size during that time.
 type snapshots struct {
 	cfg *ServerConfig
 	lg  *slog.Logger

@@ -8,9 +8,9 @@ import (
 	"sync"
 	"time"
 
+	"insideetcd/ch01-intro/chanlock"
 	"insideetcd/ch01-intro/ids"
 	"insideetcd/ch03-etcdraft/raftpb"
-	"insideetcd/ch05-wal-snap/fileutil"
 	"insideetcd/ch06-storage/backend"
 	"insideetcd/ch06-storage/lease"
 	"insideetcd/ch06-storage/mvcc"
@@ -43,7 +43,7 @@ type Machine struct {
 	cfg Config
 
 	// Install holds both locks while it changes db, so other goroutines may read db with either of them.
-	replacing fileutil.Mutex // held from before the new file is in place until db refers to it
+	replacing chanlock.Mutex // held from before the new file is in place until db refers to it
 	mu        sync.RWMutex
 	db        backend.Backend
 
@@ -108,7 +108,7 @@ func Open(cfg Config, db backend.Backend, from *raftpb.Snapshot) (*Machine, erro
 		cfg.Now = time.Now
 	}
 
-	m := &Machine{lg: cmp.Or(cfg.Logger, slog.Default()), cfg: cfg, replacing: fileutil.NewMutex(), db: db}
+	m := &Machine{lg: cmp.Or(cfg.Logger, slog.Default()), cfg: cfg, replacing: chanlock.NewMutex(), db: db}
 	var tree []byte
 	if from != nil {
 		m.applied, tree = from.Metadata, from.Data

@@ -253,6 +253,13 @@ func TestASessionWhoseContextIsDoneLeavesItsLeaseToExpire(t *testing.T) {
 	require.Positive(t, must(client.TimeToLive(t.Context(), session.Lease())).TTL)
 }
 
+func TestEventsPrintTheirContents(t *testing.T) {
+	client := connect(t, clientv3.Config{})
+	changes := client.Watch(t.Context(), "color")
+	must(client.Put(t.Context(), "color", "red"))
+	require.Regexp(t, `"color".*"red"`, fmt.Sprint((<-changes).Events))
+}
+
 // A handle from ResumeElection can do the work of the original. Proclaim and Resign each write one revision,
 // which Header must then report.
 func TestAResumedElectionKnowsItsLeaderAndItsLatestHeader(t *testing.T) {

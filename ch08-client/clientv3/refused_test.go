@@ -3,6 +3,8 @@ package clientv3_test
 import (
 	"context"
 	"fmt"
+	"os"
+	"path/filepath"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -24,11 +26,14 @@ type tenant struct {
 	streams   atomic.Int64 // how many streams app has opened
 }
 
-func startTenant(t *testing.T) *tenant {
+func startTenant(t *testing.T) *tenant { return startTenantWithTokens(t, "simple") }
+
+// startTenantWithTokens is like startTenant, with the given value for the flag --auth-token.
+func startTenantWithTokens(t *testing.T, tokens string) *tenant {
 	c := newTestCluster(t)
 	cfg := c.Config(t.TempDir(), "m1", "m1")
 	cfg.BcryptCost = auth.MinBcryptCost
-	cfg.TokenProvider = must(auth.NewTokenProvider("simple", 0))
+	cfg.TokenProvider = must(auth.NewTokenProvider(tokens, 0))
 	<-c.serve(cfg).ReadyNotify()
 	return newTenant(t, "m1:2379", c.connect)
 }
@@ -161,4 +166,38 @@ func TestRefusedWatchesDoNotEndTheOthers(t *testing.T) {
 	refusal = <-n.app.Watch(ctx, "kept/b")
 	require.ErrorContains(t, refusal.Err(), "invalid auth token")
 	requireRunning()
+}
+
+// Any change to users or roles makes a signed token outdated, so the next watch needs a new stream. The first
+// watch has been idle since before a compaction, and would not survive a move to that stream.
+func TestOpeningAWatchEndsNoOtherWatch(t *testing.T) {
+	secret := filepath.Join(t.TempDir(), "secret")
+	require.NoError(t, os.WriteFile(secret, []byte("secret"), 0o600))
+
+	synctest.Test(t, func(t *testing.T) {
+		n, ctx := startTenantWithTokens(t, "jwt,sign-method=HS256,priv-key="+secret), t.Context()
+		watches := []clientv3.WatchChan{n.app.Watch(ctx, "kept/a")}
+		must(n.root.Put(ctx, "other", ""))
+		must(n.root.Compact(ctx, must(n.root.Put(ctx, "other", "")).Header.Revision))
+		must(n.root.RoleAdd(ctx, "unrelated"))
+
+		for range 10 {
+			watches = append(watches, n.app.Watch(ctx, "kept/a"))
+		}
+		require.LessOrEqual(t, n.streams.Load(), int64(3), "the new watches share a stream")
+
+		time.Sleep(time.Second)
+		must(n.root.Put(ctx, "kept/a", ""))
+		for _, watch := range watches {
+			r := <-watch
+			require.NoError(t, r.Err())
+			require.Len(t, r.Events, 1)
+		}
+
+		require.NoError(t, n.app.RequestProgress(ctx))
+		for _, watch := range watches {
+			r := <-watch
+			require.True(t, r.IsProgressNotify(), "the request reaches both streams")
+		}
+	})
 }

@@ -93,7 +93,7 @@ func (c *Client) getToken(ctx context.Context) error {
 // isTurnedAway reports whether err means that the member cannot accept a proposal at the moment.
 func isTurnedAway(err error) bool {
 	isDropped := status.Convert(err).Message() == "raft proposal dropped"
-	return isDropped || errors.Is(err, rpctypes.ErrRequestTooManyRequests)
+	return isDropped || errors.Is(err, rpctypes.ErrTooManyRequests)
 }
 
 // AuthenticateResponse is the result of [Client.Authenticate].

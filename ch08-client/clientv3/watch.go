@@ -27,17 +27,7 @@ const (
 
 // Event describes one change to one key. For a delete, Kv contains only the key and the revision of the
 // deletion. PrevKv is set if the watch uses [WithPrevKV] and the previous value is still available.
-type Event mvccpb.Event
-
-// IsCreate reports whether the event is a put that created the key.
-func (e *Event) IsCreate() bool {
-	return e.Type == EventTypePut && e.Kv.CreateRevision == e.Kv.ModRevision
-}
-
-// IsModify reports whether the event is a put that updated an existing key.
-func (e *Event) IsModify() bool {
-	return e.Type == EventTypePut && !e.IsCreate()
-}
+type Event = mvccpb.Event
 
 // WatchResponse is one message from a watch. The events of a revision are never split across responses.
 type WatchResponse struct {
@@ -95,7 +85,7 @@ type Watcher interface {
 	// or repeating events. Responses that the caller has not read yet are kept in memory, without a
 	// limit. If the Watcher has been closed, Watch returns a closed channel.
 	//
-	// Watches whose contexts carry the same gRPC metadata share a stream.
+	// Watches whose contexts carry the same gRPC metadata share a stream, until its auth token is out of date.
 	Watch(ctx context.Context, key string, opts ...OpOption) WatchChan
 
 	// RequestProgress asks the server to send a progress notification to every watch whose context
@@ -136,7 +126,7 @@ type watcher struct {
 	remote stub.WatchClient
 
 	mu      sync.Mutex
-	streams map[string]*watchStream // indexed by streamKeyFromCtx; only streams that have watches
+	streams map[string][]*watchStream // those that have watches, oldest first, indexed by streamKeyFromCtx
 	closed  bool
 	running sync.WaitGroup
 }
@@ -146,51 +136,63 @@ func NewWatcher(c *Client) Watcher { return NewWatchFromWatchClient(stub.NewWatc
 
 // NewWatchFromWatchClient returns a [Watcher] that belongs to c, but opens its streams through remote.
 func NewWatchFromWatchClient(remote stub.WatchClient, c *Client) Watcher {
-	return &watcher{client: c, remote: remote, streams: map[string]*watchStream{}}
+	return &watcher{client: c, remote: remote, streams: map[string][]*watchStream{}}
 }
 
 func (w *watcher) Watch(ctx context.Context, key string, opts ...OpOption) WatchChan {
 	c := newWatchCaller(ctx, OpWatch(key, opts...))
 	w.client.cfg.Hop.AtCall(ctx, hop.Watching, 0)
-	stream := w.join(c)
-	if stream == nil {
-		close(c.out)
-		return c.out
-	}
-	return stream.watch(c)
+	w.join(c)
+	<-c.ready
+	return c.out
 }
 
-// join assigns a Watch call to a stream, creating the stream if necessary, and returns that stream. It
-// returns nil if the watcher is closed. It starts goroutines while holding the lock, so that Close is
-// sure to wait for all of them.
-func (w *watcher) join(c *watchCaller) *watchStream {
+// join assigns a watch to a stream, creating the stream if necessary. If the watcher is closed, join ends
+// the watch instead. It starts goroutines while holding the lock, so that Close is sure to wait for all
+// of them.
+func (w *watcher) join(c *watchCaller) {
 	key := streamKeyFromCtx(c.ctx)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.closed {
-		return nil
+		c.end()
+		return
 	}
 
-	s := w.streams[key]
-	if s == nil {
-		s = newWatchStream(w, key, c.ctx)
-		w.streams[key] = s
-		w.running.Go(s.run)
+	streams := w.streams[key]
+	if len(streams) == 0 || streams[len(streams)-1].stale.Load() {
+		fresh := newWatchStream(w, key, c.ctx)
+		streams = append(streams, fresh)
+		w.streams[key] = streams
+		w.running.Go(fresh.run)
 	}
 
+	s := streams[len(streams)-1]
 	s.watches++
-	w.running.Go(func() { s.deliver(c) })
-	return s
+	s.inbox.push(streamInput{add: c})
+	w.running.Go(func() {
+		defer w.leave(s)
+		if moves := s.deliver(c); moves {
+			w.join(c)
+		} else {
+			c.end()
+		}
+	})
 }
 
-// leave is called when a watch on s is over. It shuts s down if no watches remain on it.
+// leave is called when a watch has left s. It shuts s down if no watches remain on it.
 func (w *watcher) leave(s *watchStream) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	s.watches--
-	if s.watches == 0 {
+	if s.watches > 0 {
+		return
+	}
+
+	s.cancel()
+	w.streams[s.key] = slices.DeleteFunc(w.streams[s.key], func(other *watchStream) bool { return other == s })
+	if len(w.streams[s.key]) == 0 {
 		delete(w.streams, s.key)
-		s.cancel()
 	}
 }
 
@@ -200,7 +202,7 @@ func (w *watcher) RequestProgress(ctx context.Context) error {
 	if w.closed {
 		return errWatcherClosed
 	}
-	if s := w.streams[streamKeyFromCtx(ctx)]; s != nil {
+	for _, s := range w.streams[streamKeyFromCtx(ctx)] {
 		s.inbox.push(streamInput{progress: true})
 	}
 	return nil
@@ -209,8 +211,10 @@ func (w *watcher) RequestProgress(ctx context.Context) error {
 func (w *watcher) Close() error {
 	w.mu.Lock()
 	w.closed = true
-	for _, s := range w.streams {
-		s.cancel()
+	for _, streams := range w.streams {
+		for _, s := range streams {
+			s.cancel()
+		}
 	}
 	w.mu.Unlock()
 	w.running.Wait()

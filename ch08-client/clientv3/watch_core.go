@@ -74,6 +74,9 @@ type report struct {
 	to       *watchState
 	response WatchResponse
 	last     bool
+
+	// moves is set by the stream if the watch should try again on another stream instead of ending.
+	moves bool
 }
 
 func newWatchCore() *watchCore {
@@ -278,7 +281,7 @@ func (w *watchState) events(r *pb.WatchResponse) (report, bool) {
 	for _, e := range all {
 		rev := e.GetKv().GetModRevision()
 		if rev >= w.next { // invariant 1
-			fresh = append(fresh, (*Event)(e))
+			fresh = append(fresh, e)
 			last = max(last, rev)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -26,6 +27,11 @@ type watchStream struct {
 	owner   *watcher
 	key     string
 	watches int // number of watches whose channel is open; guarded by owner.mu
+
+	// stale is set when the server refuses a watch because the stream's token is out of date. A stream keeps the
+	// token it was opened with, so further watches need another stream. The running watches stay, because one
+	// that has been idle since before a compaction could not be created again.
+	stale atomic.Bool
 
 	ctx    context.Context // carries the values of the first watch's context, but outlives that watch
 	cancel context.CancelFunc
@@ -54,7 +60,10 @@ type watchCaller struct {
 	ctx     context.Context
 	out     chan WatchResponse
 	reports *queue[report]
-	ready   chan struct{} // closed once the watch has been created or has failed
+
+	// ready is closed once the watch has been created or is over. Calling announce closes it.
+	ready    chan struct{}
+	announce func()
 }
 
 func newWatchStream(w *watcher, key string, ctx context.Context) *watchStream {
@@ -70,25 +79,20 @@ func newWatchStream(w *watcher, key string, ctx context.Context) *watchStream {
 }
 
 func newWatchCaller(ctx context.Context, op Op) *watchCaller {
+	ready := make(chan struct{})
 	return &watchCaller{
-		state:   newWatchState(op),
-		ctx:     ctx,
-		out:     make(chan WatchResponse),
-		reports: newQueue[report](),
-		ready:   make(chan struct{}),
+		state:    newWatchState(op),
+		ctx:      ctx,
+		out:      make(chan WatchResponse),
+		reports:  newQueue[report](),
+		ready:    ready,
+		announce: sync.OnceFunc(func() { close(ready) }),
 	}
 }
 
-// watch asks the stream to create the watch for c, which must already have been assigned to the stream.
-// It waits until the watch has been created, has failed or is canceled, and returns the watch's channel.
-func (s *watchStream) watch(c *watchCaller) WatchChan {
-	s.inbox.push(streamInput{add: c})
-	select {
-	case <-c.ready:
-	case <-c.ctx.Done():
-	case <-s.ctx.Done():
-	}
-	return c.out
+func (c *watchCaller) end() {
+	close(c.out)
+	c.announce()
 }
 
 // run handles the messages in the stream's inbox until the stream's context is canceled.
@@ -114,14 +118,9 @@ func (s *watchStream) connections() *connections[pb.WatchRequest, pb.WatchRespon
 		},
 		connected: func(sendQueue *queue[*pb.WatchRequest]) { s.inbox.push(streamInput{connected: sendQueue}) },
 		received: func(response *pb.WatchResponse) error {
-			// A stream keeps the token it was opened with, so a new token needs a new stream. A stream that
-			// serves other watches is given up only if there is a new token. Otherwise they would all fail.
-			err := createError(response)
-			if !accepted && s.owner.client.tokenRefused(err) {
+			// If no watch is running on the gRPC stream, it can simply be reopened with a new token.
+			if err := createError(response); !accepted && s.owner.client.tokenRefused(err) {
 				return err
-			}
-			if s.owner.client.renewToken(s.ctx, err) {
-				return errStreamEnded
 			}
 
 			accepted = accepted || response.Created && !response.Canceled
@@ -135,7 +134,7 @@ func (s *watchStream) connections() *connections[pb.WatchRequest, pb.WatchRespon
 func (s *watchStream) take(in streamInput) {
 	switch {
 	case in.add != nil && in.add.ctx.Err() != nil:
-		// The caller has already canceled, and its "leave" message may have arrived before this "add".
+		// The caller has already canceled, so there is no need to ask the server.
 	case in.add != nil:
 		s.callers[in.add.state] = in.add
 		s.core.add(in.add.state)
@@ -150,6 +149,10 @@ func (s *watchStream) take(in streamInput) {
 	case in.response != nil:
 		reports, send := s.core.receive(in.response)
 		s.pending = append(s.pending, send...)
+		if len(reports) > 0 && s.owner.client.tokenRefused(createError(in.response)) {
+			s.stale.Store(true)
+			reports[0].moves = true
+		}
 		s.report(reports)
 	case in.failed != nil:
 		if endsWatches(in.failed) {
@@ -220,13 +223,9 @@ func createError(r *pb.WatchResponse) error {
 }
 
 // deliver sends a watch's queued responses to its caller. It returns after the last response, or when
-// the caller's context is done or the stream is shut down.
-func (s *watchStream) deliver(c *watchCaller) {
-	defer s.owner.leave(s)
-	defer close(c.out)
-	announce := sync.OnceFunc(func() { close(c.ready) })
-	defer announce()
-
+// the caller's context is done or the stream is shut down. It reports whether the watch has to move to
+// another stream.
+func (s *watchStream) deliver(c *watchCaller) (moves bool) {
 	ctx, cancel := context.WithCancel(c.ctx)
 	defer cancel()
 	stop := context.AfterFunc(s.ctx, cancel)
@@ -236,9 +235,12 @@ func (s *watchStream) deliver(c *watchCaller) {
 		r, ok := c.reports.pop(ctx)
 		if !ok {
 			s.inbox.push(streamInput{leave: c})
-			return
+			return false
 		}
-		announce()
+		if r.moves {
+			return true
+		}
+		c.announce()
 
 		if len(r.response.Events) > 0 {
 			ids := hop.IDs{Call: hop.CallOf(ctx), Revision: r.response.Header.Revision}
@@ -251,12 +253,12 @@ func (s *watchStream) deliver(c *watchCaller) {
 			case c.out <- r.response:
 			case <-ctx.Done():
 				s.inbox.push(streamInput{leave: c})
-				return
+				return false
 			}
 		}
 
 		if r.last {
-			return
+			return false
 		}
 	}
 }

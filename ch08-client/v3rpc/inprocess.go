@@ -142,7 +142,7 @@ func (w inProcessWatcher) report(r mvcc.WatchResponse) (clientv3.WatchResponse, 
 		if err != nil {
 			return report, err
 		}
-		report.Events = append(report.Events, (*clientv3.Event)(e))
+		report.Events = append(report.Events, e)
 	}
 	return report, nil
 }

@@ -128,18 +128,18 @@ type Config struct {
 	ExperimentalEnableLeaseCheckpointPersist bool
 
 	// These fields control the checks that compare the members' data to detect corruption.
-	InitialCorruptCheck     bool          // whether to check at startup, before serving clients
-	CorruptCheckTime        time.Duration // how often the leader checks; 0 means never
-	CompactHashCheckEnabled bool          // whether to compare the hashes computed during compactions
-	CompactHashCheckTime    time.Duration // how often to compare those hashes
+	ExperimentalInitialCorruptCheck     bool          // whether to check at startup, before serving clients
+	CorruptCheckTime                    time.Duration // how often the leader checks; 0 means never
+	ExperimentalCompactHashCheckEnabled bool          // whether to compare the hashes computed during compactions
+	CompactHashCheckTime                time.Duration // how often to compare those hashes
 
-	// ExperimentalWatchProgressNotifyInterval is how often progress notifications are sent to an idle watch
+	// WatchProgressNotifyInterval is how often progress notifications are sent to an idle watch
 	// that has asked for them. Zero means 10 minutes.
-	ExperimentalWatchProgressNotifyInterval time.Duration
+	WatchProgressNotifyInterval time.Duration
 
-	// ExperimentalWarningApplyDuration is how long applying an entry may take before a warning is logged.
+	// WarningApplyDuration is how long applying an entry may take before a warning is logged.
 	// Zero means 100 ms.
-	ExperimentalWarningApplyDuration time.Duration
+	WarningApplyDuration time.Duration
 
 	// WarningUnaryRequestDuration is how long a unary gRPC call may take before a warning is logged. Zero
 	// disables the warning.
@@ -235,9 +235,9 @@ func NewConfig() *Config {
 
 		CompactHashCheckTime: DefaultCompactHashCheckTime,
 
-		ExperimentalWatchProgressNotifyInterval: v3rpc.DefaultWatchProgressInterval,
-		ExperimentalWarningApplyDuration:        etcdserver.DefaultWarningApplyDuration,
-		WarningUnaryRequestDuration:             v3rpc.DefaultSlowCall,
+		WatchProgressNotifyInterval: v3rpc.DefaultWatchProgressInterval,
+		WarningApplyDuration:        etcdserver.DefaultWarningApplyDuration,
+		WarningUnaryRequestDuration: v3rpc.DefaultSlowCall,
 
 		EmulatedEtcdVersion: version.Compatible,
 
@@ -352,12 +352,12 @@ func (c *Config) serverConfig(peers map[string][]string) etcdserver.ServerConfig
 		EnableLeaseCheckpoint:  c.ExperimentalEnableLeaseCheckpoint,
 		LeaseCheckpointPersist: c.ExperimentalEnableLeaseCheckpointPersist,
 
-		InitialCorruptCheck:     c.InitialCorruptCheck,
+		InitialCorruptCheck:     c.ExperimentalInitialCorruptCheck,
 		CorruptCheckTime:        c.CorruptCheckTime,
-		CompactHashCheckEnabled: c.CompactHashCheckEnabled,
+		CompactHashCheckEnabled: c.ExperimentalCompactHashCheckEnabled,
 		CompactHashCheckTime:    c.CompactHashCheckTime,
 
-		WarningApplyDuration: c.ExperimentalWarningApplyDuration,
+		WarningApplyDuration: c.WarningApplyDuration,
 
 		EmulatedVersion: version.MustParse(c.EmulatedEtcdVersion), // Validate has checked it
 		MaxTxnOps:       c.MaxTxnOps,

@@ -63,7 +63,6 @@ func TestValidateNamesTheMistake(t *testing.T) {
 		mistake func(*Config)
 		want    string
 	}{
-		{"no client listener", func(c *Config) { c.ListenClientUrls = nil }, "--listen-client-urls: no URL is given"},
 		{"an incomplete version", func(c *Config) { c.EmulatedEtcdVersion = "3.6" },
 			`--emulated-etcd-version: version "3.6": want`},
 		{"no advertised URL", func(c *Config) { c.AdvertiseClientUrls = nil },
@@ -139,9 +138,9 @@ func TestAdvertisedPeerURLsMustMatchTheInitialCluster(t *testing.T) {
 // defaults: the interval of progress notifications, and InitialElectionTickAdvance.
 func TestSettingsReachTheMember(t *testing.T) {
 	c := NewConfig()
-	require.Equal(t, 10*time.Minute, c.ExperimentalWatchProgressNotifyInterval)
+	require.Equal(t, 10*time.Minute, c.WatchProgressNotifyInterval)
 	c.ExperimentalEnableLeaseCheckpoint, c.ExperimentalEnableLeaseCheckpointPersist = true, true
-	c.ExperimentalWarningApplyDuration = time.Minute
+	c.WarningApplyDuration = time.Minute
 	require.NoError(t, c.Validate())
 	member := c.serverConfig(nil)
 	require.True(t, member.EnableLeaseCheckpoint)

@@ -22,8 +22,9 @@
 // each member its own Name, Dir and URLs, and give them all the same InitialCluster. [ConfigFromFile]
 // reads a configuration from YAML.
 //
-// The fields of [Config] have the same names and defaults as in etcd 3.4.45's embed.Config, except that
-// the logger is a *slog.Logger.
+// The fields of [Config] have the defaults of etcd 3.4.45. They have the names of etcd 3.7, or those of an
+// earlier version where 3.7 no longer has the field. The logger is a *slog.Logger, and some settings are
+// missing, such as those for discovery. final/test/interop/different_test.go lists the missing names.
 //
 // A server validates its configuration and opens all of its ports before it touches the data directory,
 // so a bad flag or a busy port leaves the disk unchanged. Shutting down takes three steps. The server

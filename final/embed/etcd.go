@@ -231,7 +231,7 @@ func (e *Etcd) start() {
 		ElectionTimeout:      e.Server.Cfg.ElectionTimeout(),
 
 		AdditionalGRPCOptions: []grpc.ServerOption{grpc.Creds(serve.Credentials())},
-		WatchProgressInterval: e.cfg.ExperimentalWatchProgressNotifyInterval,
+		WatchProgressInterval: e.cfg.WatchProgressNotifyInterval,
 
 		Logger:        lg,
 		SlowCall:      e.cfg.WarningUnaryRequestDuration,

@@ -589,3 +589,20 @@ func TestV2WatchesEndWithTheServer(t *testing.T) {
 	_, err = io.ReadAll(watch.Body)
 	require.NoError(t, err)
 }
+
+// A single member needs no port for peers, and a program that calls the server directly needs no port at all.
+func TestAMemberRunsWithoutListeners(t *testing.T) {
+	for name, remove := range map[string]func(*Config){
+		"peers": func(c *Config) { c.ListenPeerUrls = nil },
+		"all":   func(c *Config) { c.ListenPeerUrls, c.ListenClientUrls, c.AdvertiseClientUrls = nil, nil, nil },
+	} {
+		c := config(t.TempDir())
+		remove(c)
+		for range 2 { // the second start finds the data of the first
+			e := running(t, c)
+			_, err := e.Server.Put(within(t), &pb.PutRequest{Key: []byte("a")})
+			require.NoError(t, err, name)
+			e.Close()
+		}
+	}
+}

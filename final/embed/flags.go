@@ -159,18 +159,18 @@ func declareExperimental(fs *pflag.FlagSet, c *Config) {
 		c.ExperimentalEnableLeaseCheckpoint, "keep the remaining time of long leases when the leader changes")
 	fs.BoolVar(&c.ExperimentalEnableLeaseCheckpointPersist, "experimental-enable-lease-checkpoint-persist",
 		c.ExperimentalEnableLeaseCheckpointPersist, "keep the remaining time of long leases across restarts too")
-	fs.DurationVar(&c.ExperimentalWatchProgressNotifyInterval, "watch-progress-notify-interval",
-		c.ExperimentalWatchProgressNotifyInterval, "how often to report progress to an idle watch (at least 100ms)")
-	fs.DurationVar(&c.ExperimentalWarningApplyDuration, "warning-apply-duration",
-		c.ExperimentalWarningApplyDuration, "warn about entries that take longer than this to apply")
+	fs.DurationVar(&c.WatchProgressNotifyInterval, "watch-progress-notify-interval",
+		c.WatchProgressNotifyInterval, "how often to report progress to an idle watch (at least 100ms)")
+	fs.DurationVar(&c.WarningApplyDuration, "warning-apply-duration",
+		c.WarningApplyDuration, "warn about entries that take longer than this to apply")
 	fs.DurationVar(&c.WarningUnaryRequestDuration, "warning-unary-request-duration",
 		c.WarningUnaryRequestDuration, "log gRPC calls that take longer than this (0 logs none)")
 }
 
 func declareChecks(fs *pflag.FlagSet, c *Config) {
-	fs.BoolVar(&c.InitialCorruptCheck, "experimental-initial-corrupt-check", c.InitialCorruptCheck,
+	fs.BoolVar(&c.ExperimentalInitialCorruptCheck, "experimental-initial-corrupt-check", c.ExperimentalInitialCorruptCheck,
 		"compare this member's data with its peers' at startup")
-	fs.BoolVar(&c.CompactHashCheckEnabled, "experimental-compact-hash-check-enabled", c.CompactHashCheckEnabled,
+	fs.BoolVar(&c.ExperimentalCompactHashCheckEnabled, "experimental-compact-hash-check-enabled", c.ExperimentalCompactHashCheckEnabled,
 		"compare the hashes that the members compute while compacting")
 	fs.DurationVar(&c.CorruptCheckTime, "corrupt-check-time", c.CorruptCheckTime,
 		"how often to compare all members' data (0 means never)")

@@ -55,7 +55,7 @@ func TestUnusualValuesThatEtcdAcceptsAreAccepted(t *testing.T) {
 		"--metrics=", "--backend-bbolt-freelist-type=",
 		"--feature-gates=", "--feature-gates=AllAlpha=false, CompactHashCheck = true,",
 	}))
-	require.True(t, cfg.CompactHashCheckEnabled)
+	require.True(t, cfg.ExperimentalCompactHashCheckEnabled)
 
 	e := running(t, cfg)
 	dial(t, e).put(t, "a", "1")

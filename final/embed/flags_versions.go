@@ -57,8 +57,8 @@ type featureGates struct {
 func declareFeatureGates(fs *pflag.FlagSet, c *Config) {
 	fs.Var(&featureGates{
 		switches: map[string]*bool{
-			"InitialCorruptCheck":    &c.InitialCorruptCheck,
-			"CompactHashCheck":       &c.CompactHashCheckEnabled,
+			"InitialCorruptCheck":    &c.ExperimentalInitialCorruptCheck,
+			"CompactHashCheck":       &c.ExperimentalCompactHashCheckEnabled,
 			"LeaseCheckpoint":        &c.ExperimentalEnableLeaseCheckpoint,
 			"LeaseCheckpointPersist": &c.ExperimentalEnableLeaseCheckpointPersist,
 		},

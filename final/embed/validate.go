@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/url"
 	"slices"
 	"strings"
 
@@ -38,18 +37,12 @@ func (c *Config) Validate() error {
 }
 
 func (c *Config) checkURLs() error {
-	for _, must := range []struct {
-		flag string
-		urls []url.URL
-	}{
-		{"--listen-peer-urls", c.ListenPeerUrls},
-		{"--listen-client-urls", c.ListenClientUrls},
-		{"--initial-advertise-peer-urls", c.AdvertisePeerUrls},
-		{"--advertise-client-urls", c.AdvertiseClientUrls},
-	} {
-		if len(must.urls) == 0 {
-			return fmt.Errorf("%s: no URL is given", must.flag)
-		}
+	// As in etcd, an embedded member does not have to listen at all. Its ID is derived from its peer URLs, though.
+	if len(c.AdvertisePeerUrls) == 0 {
+		return errors.New("--initial-advertise-peer-urls: no URL is given")
+	}
+	if len(c.AdvertiseClientUrls) == 0 && len(c.ListenClientUrls) > 0 {
+		return errors.New("--advertise-client-urls: no URL is given")
 	}
 
 	for _, l := range c.listenFlags() {

@@ -101,20 +101,33 @@ func TestAGapIsRefused(t *testing.T) {
 	}
 
 	b := begin(t, 1<<16)
-	b.save(0, entries(2, 1)...)
+	b.saveAfterGap(2, 1)
 	gap(b.close(), walpb.Snapshot{}, 2, 0)
 
 	b = begin(t, 1<<16)
 	b.save(0, entries(1, 1, 1)...)
-	b.save(0, entries(4, 1)...)
+	b.saveAfterGap(4, 1)
 	gap(b.close(), walpb.Snapshot{}, 4, 2)
 
-	gap(snapshotted(t, entries(7, 1)...), walpb.Snapshot{Index: 3, Term: 1}, 7, 5)
+	b = begin(t, 1<<16)
+	b.save(3, entries(1, 1, 1, 1, 1, 1)...)
+	b.Tell("SaveSnapshot 3/t1")
+	require.NoError(t, b.w.SaveSnapshot(walpb.Snapshot{Index: 3, Term: 1}))
+	b.saveAfterGap(7, 1)
+	gap(b.close(), walpb.Snapshot{Index: 3, Term: 1}, 7, 5)
 
 	// Entry 3/t2 removes the entries 4 and 5, which leaves a gap before entry 6.
 	b = begin(t, 1<<16)
 	b.save(0, entries(1, 1, 1, 1, 1, 1)...)
 	b.save(0, entries(3, 2)...)
-	b.save(0, entries(6, 2)...)
+	b.saveAfterGap(6, 2)
 	gap(b.close(), walpb.Snapshot{}, 6, 3)
+}
+
+// saveAfterGap saves an entry that does not follow the last one. Save allows that only after a snapshot, which
+// makes no difference to a reader that starts from an earlier one.
+func (b *testLog) saveAfterGap(index, term uint64) {
+	b.T.Helper()
+	require.NoError(b.T, b.w.SaveSnapshot(walpb.Snapshot{Index: index - 1, Term: term}))
+	b.save(0, entries(index, term)...)
 }

@@ -4,6 +4,8 @@
 // accept more than one correct answer.
 package wal
 
+import "insideetcd/ch03-etcdraft/raftpb"
+
 // Save appends the entries and the state to the log. This version decides whether to sync by comparing
 // the new state with the old one, and handles all failures in one place.
 func (w *WAL) Save(st raftpb.HardState, ents []raftpb.Entry) error {
@@ -12,6 +14,9 @@ func (w *WAL) Save(st raftpb.HardState, ents []raftpb.Entry) error {
 	old := w.state
 	hasState := st != raftpb.HardState{}
 	err := w.writable()
+	if err == nil {
+		err = w.checkReadable(st, ents)
+	}
 	if err != nil || !hasState && len(ents) == 0 {
 		return err
 	}

@@ -27,7 +27,7 @@ func (w *watchState) events(r *pb.WatchResponse) (report, bool) {
 	from := w.next
 	for _, e := range w.pieces {
 		if e.Kv.ModRevision >= from {
-			out.response.Events = append(out.response.Events, (*Event)(e))
+			out.response.Events = append(out.response.Events, e)
 			w.next = e.Kv.ModRevision + 1
 		}
 	}

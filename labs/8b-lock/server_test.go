@@ -171,10 +171,7 @@ func (s *server) notifyOne() bool {
 
 		events, next, _ := s.store.Events(w.Watcher) // this cannot fail, because the store is never compacted
 		if len(events) > 0 {
-			r := clientv3.WatchResponse{Header: &pb.ResponseHeader{Revision: s.store.Rev()}}
-			for _, e := range events {
-				r.Events = append(r.Events, (*clientv3.Event)(e))
-			}
+			r := clientv3.WatchResponse{Header: &pb.ResponseHeader{Revision: s.store.Rev()}, Events: events}
 			w.Watcher = next
 			w.reports <- r
 			return true

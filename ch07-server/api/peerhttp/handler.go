@@ -25,11 +25,6 @@ const (
 	versionPath = "/version"
 
 	clusterIDHeader = "X-Etcd-Cluster-ID"
-
-	// OriginHeader is the response header that says whether a member started out empty or from a
-	// restored snapshot. etcd does not have this header, so a member sends the header only if the
-	// request identifies its sender, as requests from this implementation do.
-	OriginHeader = "X-Inside-Origin"
 )
 
 // A Cluster provides the cluster ID, member list and version that a member reports to its peers. It
@@ -46,6 +41,7 @@ type Member interface {
 	Lessor
 	Promoter
 	Hasher
+	Origin() Origin
 }
 
 // NewPeerHandler returns the handler for the peer URLs. It passes the paths under /raft to raft,
@@ -94,8 +90,8 @@ type handler struct {
 // everywhere else in the HTTP API, including the cluster ID in this response's header.
 func (h *handler) members(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set(clusterIDHeader, h.cluster.ID().String())
-	if c, ok := h.cluster.(interface{ Origin() string }); ok && r.Header.Get("X-Server-From") != "" {
-		w.Header().Set(OriginHeader, c.Origin())
+	if r.Header.Get("X-Server-From") != "" {
+		h.self.Origin().write(w.Header())
 	}
 	h.list(w, r, h.cluster.Members())
 }

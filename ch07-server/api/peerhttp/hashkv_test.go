@@ -13,8 +13,7 @@ import (
 
 // hashed is a fake member that reports the hashes that the test gives it.
 type hashed struct {
-	Lessor
-	Promoter
+	Member
 	hashes map[int64]Hash
 	err    error // for all other revisions
 }

@@ -15,8 +15,7 @@ import (
 
 // decided is a fake leader that responds to every promotion in the same way.
 type decided struct {
-	Lessor
-	Hasher
+	Member
 	members []*membership.Member
 	err     error
 	asked   ids.ID

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"strings"
+	"sync/atomic"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch01-intro/api/mvccpb"
@@ -21,24 +22,79 @@ var (
 // Election chooses one leader at a time from the sessions that campaign in it. A leader that has been
 // paused may not know that it was replaced, so use [Election.Rev] as a fencing token for its writes.
 //
-// Except for Leader and Observe, the methods of an Election must not be called concurrently.
-type Election struct{ position }
+// Key, Leader and Observe may be called at any time. The other methods must not be called concurrently.
+type Election struct {
+	position
+
+	// ownKey is the key with which the session campaigns. After ResumeElection, position.key may be the
+	// key of another session instead.
+	ownKey string
+
+	// currentKey holds the string that Key returns.
+	currentKey atomic.Value
+}
 
 // NewElection returns a handle for the named election, whose keys have the prefix name + "/".
-func NewElection(s *Session, name string) *Election { return &Election{newPosition(s, name)} }
+func NewElection(s *Session, name string) *Election {
+	p := newPosition(s, name)
+	p.updatesValue = true
+	return &Election{position: p, ownKey: p.key}
+}
 
-// ResumeElection returns a handle for an election that the session has already won, possibly in another
-// process. Pass the results of Key and Rev on the original handle as leaderKey and leaderRev. The name
-// may end with the slash, which etcd's package requires.
+// ResumeElection returns a handle that can proclaim and resign on behalf of a leader, which may have been
+// elected in another process. Pass the results of Key and Rev on the original handle as leaderKey and
+// leaderRev. A slash may be appended to the name, which etcd's package requires.
+//
+// The handle does not inherit the victory. If the leader was elected with another lease, Campaign joins
+// the queue like any other candidate.
 func ResumeElection(s *Session, name string, leaderKey string, leaderRev int64) *Election {
 	e := NewElection(s, strings.TrimSuffix(name, "/"))
+
+	// The leader's key shows whether a final slash is part of the name itself. Without that slash, the
+	// session's key would be outside the prefix where the other candidates look for it.
+	if strings.HasPrefix(leaderKey, name+"/") {
+		e.ownKey = keyOf(name+"/", s.lease)
+	}
+
 	e.key, e.rev = leaderKey, leaderRev
+	e.currentKey.Store(leaderKey)
 	return e
 }
 
 // Campaign blocks until the session is elected, and publishes val as the leader's value. If ctx is done
 // first, the session withdraws from the election. The errors are the same as for [Mutex.Lock].
-func (e *Election) Campaign(ctx context.Context, val string) error { return e.acquire(ctx, val) }
+func (e *Election) Campaign(ctx context.Context, val string) error {
+	if err := e.useOwnKey(ctx); err != nil {
+		return err
+	}
+
+	e.currentKey.Store(e.key)
+	err := e.acquire(ctx, val)
+	if e.rev == 0 {
+		e.currentKey.Store("")
+	}
+	return err
+}
+
+// useOwnKey makes a resumed handle let go of another session's key. If both sessions campaigned with
+// that key, both would win.
+func (e *Election) useOwnKey(ctx context.Context) error {
+	if e.key == e.ownKey {
+		return nil
+	}
+
+	// Proclaim attaches the other session's key to this session's lease. Such a key has to be deleted, because
+	// the session would otherwise wait forever behind a key that it keeps alive itself.
+	if e.key != "" {
+		adopted := clientv3.Compare(clientv3.LeaseValue(e.key), "=", e.session.lease)
+		_, err := e.session.client.Txn(ctx).If(e.createdAt(e.rev), adopted).Then(clientv3.OpDelete(e.key)).Commit()
+		if err != nil {
+			return err
+		}
+	}
+	e.key, e.rev = e.ownKey, 0
+	return nil
+}
 
 // Proclaim replaces the leader's value without a new election. It returns [ErrElectionNotLeader] if the
 // session is not the leader.
@@ -50,6 +106,7 @@ func (e *Election) Proclaim(ctx context.Context, val string) error {
 	err := e.write(ctx, e.rev, val)
 	if err == errKeyDeleted {
 		e.rev = 0
+		e.currentKey.Store("")
 		return ErrElectionNotLeader
 	}
 	return err
@@ -65,6 +122,7 @@ func (e *Election) Resign(ctx context.Context) error {
 	header, err := e.release(ctx)
 	if err == nil {
 		e.header = header
+		e.currentKey.Store("")
 	}
 	return err
 }
@@ -79,12 +137,11 @@ func (e *Election) Leader(ctx context.Context) (*clientv3.GetResponse, error) {
 	return r, err
 }
 
-// Key returns the key that represents the session if it has been elected, and "" otherwise.
+// Key returns the key that represents the session while it campaigns or leads, and "" otherwise. A program
+// can recognize its own victory by comparing this key with the one that [Election.Observe] delivers.
 func (e *Election) Key() string {
-	if e.rev == 0 {
-		return ""
-	}
-	return e.key
+	key, _ := e.currentKey.Load().(string)
+	return key
 }
 
 // Rev returns the create revision of the session's key if the session has been elected, and 0 otherwise.

@@ -47,3 +47,59 @@ func TestElection(t *testing.T) {
 	for range observed {
 	}
 }
+
+// A standby resumes the leader's election and campaigns. It has to wait with a key of its own, which Key
+// already returns during the wait.
+func TestAResumedElectionDoesNotInheritTheVictory(t *testing.T) {
+	s := newServer(t)
+	ctx, client := soon(t), s.client()
+	for _, c := range []struct{ name, resumedAs string }{{"a", "a"}, {"b", "b/"}, {"c/", "c/"}, {"d/", "d//"}} {
+		leader := concurrency.NewElection(s.session(), c.name)
+		require.NoError(t, leader.Campaign(ctx, "leader"))
+		standby := concurrency.ResumeElection(s.session(), c.resumedAs, leader.Key(), leader.Rev())
+		require.Equal(t, leader.Key(), standby.Key())
+
+		elected := later(func() error { return standby.Campaign(ctx, "standby") })
+		requireWaiting(t, client, c.name, 2)
+		keys, _ := line(t, client, c.name)
+		require.ElementsMatch(t, keys, []string{leader.Key(), standby.Key()})
+		require.Empty(t, elected)
+
+		require.NoError(t, leader.Resign(ctx))
+		require.NoError(t, <-elected)
+	}
+}
+
+// By proclaiming, a successor attaches the leader's key to its own lease. When it campaigns later, it must
+// not wait for that key.
+func TestASuccessorDoesNotWaitForItself(t *testing.T) {
+	s := newServer(t)
+	ctx := soon(t)
+	leader := concurrency.NewElection(s.session(), "e")
+	require.NoError(t, leader.Campaign(ctx, "leader"))
+
+	successor := concurrency.ResumeElection(s.session(), "e/", leader.Key(), leader.Rev())
+	require.NoError(t, successor.Proclaim(ctx, "successor"))
+	require.NoError(t, successor.Campaign(ctx, "successor"))
+	require.Equal(t, concurrency.ErrElectionNotLeader, leader.Proclaim(ctx, "leader"))
+	require.Empty(t, leader.Key())
+}
+
+// A leader loses its key without noticing, campaigns again, and gives up. It must not keep reporting the old key.
+func TestAFailedCampaignForgetsALostKey(t *testing.T) {
+	s := newServer(t)
+	ctx, client := soon(t), s.client()
+	former := concurrency.NewElection(s.session(), "e")
+	require.NoError(t, former.Campaign(ctx, "former"))
+	_, err := client.Delete(ctx, former.Key())
+	require.NoError(t, err)
+	require.NoError(t, concurrency.NewElection(s.session(), "e").Campaign(ctx, "current"))
+
+	impatient, giveUp := context.WithCancel(ctx)
+	elected := later(func() error { return former.Campaign(impatient, "former") })
+	requireWaiting(t, client, "e", 2)
+	giveUp()
+	require.Equal(t, context.Canceled, <-elected)
+	require.Empty(t, former.Key())
+	require.Zero(t, former.Rev())
+}

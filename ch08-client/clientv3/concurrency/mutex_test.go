@@ -19,6 +19,7 @@ func TestWaitersGetTheLockInOrder(t *testing.T) {
 	c := concurrency.NewMutex(s.session(), "lock")
 	require.NoError(t, a.Lock(ctx))
 	require.Equal(t, concurrency.ErrLocked, b.TryLock(ctx))
+	require.Empty(t, b.Key())
 	requireWaiting(t, s.client(), "lock", 1) // The count includes the owner. The failed TryLock left no key.
 	second := later(func() error { return b.Lock(ctx) })
 	requireWaiting(t, s.client(), "lock", 2)

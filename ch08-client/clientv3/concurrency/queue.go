@@ -28,6 +28,10 @@ type position struct {
 	session     *Session
 	prefix, key string
 
+	// updatesValue is true in an election, where a repeated campaign replaces the key's value. A lock leaves
+	// the value alone, because its holder may have stored something there.
+	updatesValue bool
+
 	// These fields are set when the session becomes the owner.
 	rev    int64 // create revision of key, or 0 if the session is not the owner
 	header *pb.ResponseHeader
@@ -77,6 +81,9 @@ func (p *position) acquire(ctx context.Context, value string) error {
 		return nil
 	}
 
+	if v.rev > p.rev { // the session has had to join again, so it has lost any key that it owned before
+		p.rev = 0
+	}
 	p.withdraw(ctx, v.rev)
 	return cmp.Or(ctx.Err(), err)
 }
@@ -155,10 +162,10 @@ func (p *position) join(ctx context.Context, value string) (view, error) {
 			return view{header: r.Header, rev: r.Header.Revision, ahead: firstKey(r)}, nil
 		}
 
-		// The key was already there. Keep its place in the queue, but bring its value up to date.
+		// The key was already there. Keep its place in the queue, but bring a candidate's value up to date.
 		found := r.Responses[0].GetResponseRange().Kvs[0]
 		v, err := p.look(ctx, found.CreateRevision)
-		if err == nil && v.rev != 0 && string(found.Value) != value {
+		if err == nil && v.rev != 0 && p.updatesValue && string(found.Value) != value {
 			err = p.write(ctx, v.rev, value)
 			if err == errKeyDeleted {
 				return view{}, nil

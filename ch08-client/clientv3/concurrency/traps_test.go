@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"insideetcd/ch08-client/clientv3"
 	"insideetcd/ch08-client/clientv3/concurrency"
 	"insideetcd/ch08-client/v3rpc/rpctypes"
 )
@@ -105,16 +106,22 @@ func TestSessionEndsWhileHolding(t *testing.T) {
 	require.Equal(t, rpctypes.ErrLeaseNotFound, session.Close())
 }
 
-// A session that holds a lock can lock it again, even through another Mutex, and keeps its one key and its
-// fencing token. If such a call fails, the session still holds the lock.
+// A session that holds a lock can lock it again, even through another Mutex, and keeps its one key, the key's
+// value and its fencing token. If such a call fails, the session still holds the lock.
 func TestOneSessionCanLockTwice(t *testing.T) {
 	s := newServer(t)
 	ctx, session := soon(t), s.session()
 	m := concurrency.NewMutex(session, "lock")
 	require.NoError(t, m.Lock(ctx))
 	token := m.FencingToken()
+	_, err := session.Client().Put(ctx, m.Key(), "a note", clientv3.WithIgnoreLease())
+	require.NoError(t, err)
 	require.NoError(t, m.Lock(ctx))
 	require.NoError(t, m.TryLock(ctx))
+	stored, err := session.Client().Get(ctx, m.Key())
+	require.NoError(t, err)
+	require.Equal(t, "a note", string(stored.Kvs[0].Value))
+
 	ended, cancel := context.WithCancel(ctx)
 	cancel()
 	require.Error(t, m.TryLock(ended))
@@ -123,6 +130,25 @@ func TestOneSessionCanLockTwice(t *testing.T) {
 	require.NoError(t, second.TryLock(ctx))
 	require.Equal(t, token, second.FencingToken(), "a failed call does not release the lock")
 	requireWaiting(t, s.client(), "lock", 1)
+}
+
+// A mutex and an election have lost their key, and the session has since taken the lock again with a new key of
+// the same name. The old handles must not release it.
+func TestALateReleaseDoesNothing(t *testing.T) {
+	s := newServer(t)
+	ctx, session := soon(t), s.session()
+	mutex, election := concurrency.NewMutex(session, "lock"), concurrency.NewElection(session, "lock")
+	require.NoError(t, mutex.Lock(ctx))
+	require.NoError(t, election.Campaign(ctx, ""))
+	_, err := session.Client().Delete(ctx, mutex.Key())
+	require.NoError(t, err)
+	require.NoError(t, concurrency.NewMutex(session, "lock").Lock(ctx))
+
+	require.NoError(t, mutex.Unlock(ctx))
+	require.Equal(t, concurrency.ErrElectionNotLeader, election.Proclaim(ctx, ""))
+	require.NoError(t, election.Resign(ctx))
+	left, _ := line(t, session.Client(), "lock")
+	require.Len(t, left, 1)
 }
 
 // Session.Orphan stops renewing the lease without revoking it. A new session that adopts the lease holds the same

@@ -6,6 +6,7 @@ package codec
 import (
 	"fmt"
 	"slices"
+	"testing"
 
 	"google.golang.org/grpc/encoding"
 	"google.golang.org/grpc/mem"
@@ -62,8 +63,21 @@ var responseBuffers = func() mem.BufferPool {
 	if err != nil {
 		panic(fmt.Sprintf("codec: buffer pool: %v", err))
 	}
+	if testing.Testing() {
+		return ErasingPool{pool}
+	}
 	return pool
 }()
+
+// An ErasingPool overwrites each buffer that is returned to it. It is meant for tests, in which a later use of
+// the buffer should fail every time, and not only when the buffer has been reused.
+type ErasingPool struct{ mem.BufferPool }
+
+// Put implements mem.BufferPool.
+func (p ErasingPool) Put(b *[]byte) {
+	clear(*b)
+	p.BufferPool.Put(b)
+}
 
 // splitEncoder is a message that already has most of its encoding in memory, as the response to a range
 // does (chapter 7). Pieces returns the encoding in three consecutive parts, of which the middle one is

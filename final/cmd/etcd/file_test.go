@@ -63,7 +63,7 @@ nothing:
 		require.Equal(t, 7*time.Second, c.GRPCKeepAliveMinTime, "a plain number means nanoseconds")
 		require.Equal(t, 8*time.Second, c.GRPCKeepAliveTimeout)
 		require.True(t, c.PreVote)
-		require.True(t, c.InitialCorruptCheck)
+		require.True(t, c.ExperimentalInitialCorruptCheck)
 		require.EqualValues(t, -1, c.QuotaBackendBytes)
 		require.Equal(t, []string{"a.example"}, c.HostWhitelist)
 		require.Equal(t, []string{"stdout", "stderr"}, o.log.outputs)

@@ -46,13 +46,13 @@ func TestExperimentalFlags(t *testing.T) {
 	require.NoError(t, err)
 	require.True(t, o.cfg.ExperimentalEnableLeaseCheckpoint)
 	require.True(t, o.cfg.ExperimentalEnableLeaseCheckpointPersist)
-	require.Equal(t, 200*time.Millisecond, o.cfg.ExperimentalWatchProgressNotifyInterval)
-	require.Equal(t, time.Second, o.cfg.ExperimentalWarningApplyDuration)
+	require.Equal(t, 200*time.Millisecond, o.cfg.WatchProgressNotifyInterval)
+	require.Equal(t, time.Second, o.cfg.WarningApplyDuration)
 
 	o, err = parse([]string{"--watch-progress-notify-interval=3s", "--warning-apply-duration=2s"}, nil)
 	require.NoError(t, err)
-	require.Equal(t, 3*time.Second, o.cfg.ExperimentalWatchProgressNotifyInterval)
-	require.Equal(t, 2*time.Second, o.cfg.ExperimentalWarningApplyDuration)
+	require.Equal(t, 3*time.Second, o.cfg.WatchProgressNotifyInterval)
+	require.Equal(t, 2*time.Second, o.cfg.WarningApplyDuration)
 
 	_, err = parse([]string{"--experimental-enable-lease-checkpoint-persist"}, nil)
 	require.EqualError(t, err,
@@ -117,8 +117,8 @@ func TestCorruptionChecksUnderAllTheirNames(t *testing.T) {
 	} {
 		o, err := parse(args, nil)
 		require.NoError(t, err)
-		require.True(t, o.cfg.InitialCorruptCheck)
-		require.True(t, o.cfg.CompactHashCheckEnabled)
+		require.True(t, o.cfg.ExperimentalInitialCorruptCheck)
+		require.True(t, o.cfg.ExperimentalCompactHashCheckEnabled)
 		require.Equal(t, 5*time.Second, o.cfg.CorruptCheckTime)
 		require.Equal(t, 7*time.Second, o.cfg.CompactHashCheckTime)
 	}

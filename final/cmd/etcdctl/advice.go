@@ -111,7 +111,7 @@ var knownErrors = []struct {
 	{rpctypes.ErrUserNotFound, "list the users: etcdctl user list"},
 	{rpctypes.ErrRoleNotFound, "list the roles: etcdctl role list"},
 	{rpctypes.ErrMemberNotFound, "list the members: etcdctl member list"},
-	{rpctypes.ErrLearnerNotReady, "the learner has not caught up with the leader yet: wait, and try again"},
+	{rpctypes.ErrMemberLearnerNotReady, "the learner has not caught up with the leader yet: wait, and try again"},
 	{rpctypes.ErrRequestTooLarge, "the request exceeds the server's --max-request-bytes; store large values elsewhere"},
 	{rpctypes.ErrPermissionDenied, "root can grant it: etcdctl role grant-permission ROLE readwrite KEY"},
 }

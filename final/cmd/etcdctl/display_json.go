@@ -5,7 +5,6 @@ import (
 	"os"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
-	"insideetcd/ch01-intro/api/mvccpb"
 	"insideetcd/ch08-client/clientv3"
 )
 
@@ -125,9 +124,7 @@ func (d *protobufDisplay) Watch(r *clientv3.WatchResponse) error {
 		CompactRevision: r.CompactRevision,
 		Canceled:        r.Canceled,
 		Created:         r.Created,
-	}
-	for _, e := range r.Events {
-		m.Events = append(m.Events, (*mvccpb.Event)(e))
+		Events:          r.Events,
 	}
 	return d.write(m)
 }

@@ -5,7 +5,8 @@
 // clients, and print a transcript of their results. The tests build each program with every client, run
 // it against both servers, and compare the output with a transcript that was recorded with Debian's
 // etcd. To build a program with this project's client, the tests rewrite only its imports (build.go).
-// Other tests check that both clients export the same names (names.go).
+// Other tests compare the exported names of the clients, and of packages such as raft and wal, with etcd's
+// (names.go).
 //
 // This is a separate module, so that the project does not depend on the official clients. Those clients
 // register the same protobuf names as this project's packages, so an official client cannot be linked

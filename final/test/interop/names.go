@@ -20,9 +20,9 @@ type Names map[string]string
 // Load returns the exported names of each package, keyed by import path. It reads the compiler's export
 // data, so the packages do not have to be linked into the test. Import paths that appear in types are
 // rewritten according to imports, so that a type in the official client compares equal to its
-// counterpart in this project's client.
-func Load(t *testing.T, imports Imports, packages ...string) map[string]Names {
-	compiled := importer.ForCompiler(token.NewFileSet(), "gc", exportData(t, packages))
+// counterpart in this project's client. The packages are compiled in the module that contains dir.
+func Load(t *testing.T, dir string, imports Imports, packages ...string) map[string]Names {
+	compiled := importer.ForCompiler(token.NewFileSet(), "gc", exportData(t, dir, packages))
 	all := map[string]Names{}
 	for _, path := range packages {
 		p, err := compiled.Import(path)
@@ -36,9 +36,10 @@ func Load(t *testing.T, imports Imports, packages ...string) map[string]Names {
 
 // exportData compiles the packages and their dependencies, and returns a function that opens the export
 // data for any of them.
-func exportData(t *testing.T, packages []string) importer.Lookup {
+func exportData(t *testing.T, dir string, packages []string) importer.Lookup {
 	list := exec.Command("go", "list", "-deps", "-export", "-f", "{{.ImportPath}} {{.Export}}")
 	list.Args = append(list.Args, packages...)
+	list.Dir = dir
 	list.Stderr = os.Stderr
 	out, err := list.Output()
 	require.NoError(t, err)

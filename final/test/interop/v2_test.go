@@ -51,7 +51,7 @@ var typeDiffers = map[string]string{
 // Our client must have every exported name of the official one, with the same type, except for the names in
 // typeDiffers. It may have additional names.
 func TestV2ProgramsCompileWithTheOtherImport(t *testing.T) {
-	names := Load(t, importsV2, officialV2, ourV2)
+	names := Load(t, ".", importsV2, officialV2, ourV2)
 	for name, want := range names[officialV2] {
 		if typeDiffers[name] == "" {
 			require.Equal(t, want, names[ourV2][name], name)

@@ -20,29 +20,20 @@ func TestV3ProgramsCompileWithTheOtherImport(t *testing.T) {
 	for _, p := range packages {
 		paths = append(paths, officialV3+p, ourV3+p)
 	}
-	exported, met := Load(t, importsV3, paths...), knownDifferences()
-	equal, others := 0, 0
+	exported := Load(t, ".", importsV3, paths...)
+
+	var found []string
+	total := 0
 	for _, p := range packages {
 		official, ours := exported[officialV3+p], exported[ourV3+p]
 		require.NotEmpty(t, official, p)
+		total += len(official)
 		for _, name := range slices.Sorted(maps.Keys(official)) {
-			if official[name] == ours[name] {
-				equal++
-				continue
+			if official[name] != ours[name] {
+				found = append(found, strings.TrimPrefix(p+"."+name, "."))
 			}
-			excuse := strings.TrimPrefix(p+"."+name, ".")
-			if _, ok := met[excuse]; !ok {
-				excuse, _, _ = strings.Cut(excuse, ".") // Try the name of the enclosing type instead.
-			}
-			if _, ok := met[excuse]; !ok {
-				t.Errorf("%s.%s\nofficial: %s\nours:     %s", p, name, official[name], ours[name])
-			}
-			met[excuse] = true
-			others++
 		}
 	}
-	for name, differs := range met {
-		require.True(t, differs, "%s is no longer different", name)
-	}
-	t.Logf("%d names, fields and methods are equal, %d are different on purpose", equal, others)
+	requireListed(t, different, found)
+	t.Logf("%d names, fields and methods are equal, %d are different on purpose", total-len(found), len(found))
 }

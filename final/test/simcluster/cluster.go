@@ -11,9 +11,9 @@ import (
 	"sync"
 	"time"
 
+	"insideetcd/ch01-intro/chanlock"
 	"insideetcd/ch01-intro/hop"
 	"insideetcd/ch01-intro/support/memnet"
-	"insideetcd/ch05-wal-snap/fileutil"
 	"insideetcd/final/test/storm"
 )
 
@@ -37,7 +37,7 @@ type Cluster struct {
 	delays     map[route]time.Duration // the delay of each link between members while it is healthy
 
 	sightings chan sighting  // passes an event to a call of Await
-	crashing  fileutil.Mutex // allows one call to synctest.Wait at a time
+	crashing  chanlock.Mutex // allows one call to synctest.Wait at a time
 
 	// mu guards the following fields, and those of each member. It is never held while time passes.
 	mu      sync.Mutex
@@ -47,6 +47,9 @@ type Cluster struct {
 	states  map[uint64]firstState // the state after each entry, keyed by its index
 	broken  error                 // the first violation of the cluster's own rules
 	brokeAt time.Duration         // the time of that violation, measured from began
+
+	syncedLogs []*syncedLog     // one for each disk, including those that have been erased
+	offered    map[offer]uint64 // the term of each entry that a leader has sent
 }
 
 var _ storm.Simulation = (*Cluster)(nil)
@@ -63,12 +66,13 @@ func New(conditions Conditions, dir string, log *slog.Logger) (*Cluster, error) 
 		began:      time.Now(),
 		network:    memnet.NewSize(windowBytes),
 		delays:     map[route]time.Duration{},
-		crashing:   fileutil.NewMutex(),
+		crashing:   chanlock.NewMutex(),
 		sightings:  make(chan sighting),
 		random:     rand.New(rand.NewPCG(conditions.Storm.Seed, 1)),
 		reached:    map[hop.Step]int{},
 		cuts:       map[route]int{},
 		states:     map[uint64]firstState{},
+		offered:    map[offer]uint64{},
 	}
 
 	for i := 1; i <= conditions.Members; i++ {

@@ -24,6 +24,7 @@ var walDir = filepath.FromSlash("/simulated/wal")
 type fileSystem struct {
 	process *process
 	walDisk *simdisk.Disk
+	synced  *syncedLog
 }
 
 // SlowDisk implements [storm.Cluster].
@@ -64,12 +65,12 @@ func (f fileSystem) OpenFile(path string, flag int, perm os.FileMode) (fileutil.
 		f.process.reach(receivingDatabase)
 	}
 	opened, err := f.holding(path).OpenFile(path, flag, perm)
-	return file{opened, f, path}, err
+	return &file{File: opened, fs: f, path: path}, err
 }
 
 func (f fileSystem) TryLockFile(path string, flag int, perm os.FileMode) (fileutil.File, error) {
 	opened, err := f.holding(path).TryLockFile(path, flag, perm)
-	return file{opened, f, path}, err
+	return &file{File: opened, fs: f, path: path}, err
 }
 
 func (f fileSystem) Rename(from, to string) error {
@@ -80,6 +81,9 @@ func (f fileSystem) Rename(from, to string) error {
 	}
 	if strings.HasSuffix(to, ".snap.db") {
 		defer f.process.reach(receivedDatabase)
+	}
+	if filepath.Ext(to) == ".wal" {
+		f.process.hasUnsyncedName.Store(true)
 	}
 	return f.holding(from).Rename(from, to)
 }
@@ -99,6 +103,9 @@ func (f fileSystem) Remove(path string) error {
 
 func (f fileSystem) SyncDir(dir string) error {
 	f.awaitSync(dir)
+	if dir == walDir {
+		f.process.hasUnsyncedName.Store(false)
+	}
 	return f.holding(dir).SyncDir(dir)
 }
 
@@ -110,14 +117,26 @@ type file struct {
 	fileutil.File
 	fs   fileSystem
 	path string
+
+	syncedBytes int64 // how much of a segment has been added to fs.synced
 }
 
-func (f file) Sync() error {
+// Sync also notes which records of the write-ahead log have become durable.
+func (f *file) Sync() error {
+	p := f.fs.process
 	f.fs.awaitSync(f.path)
-	return f.File.Sync()
+	err := f.File.Sync()
+	if err != nil || filepath.Ext(f.path) != ".wal" || p.hasUnsyncedName.Load() {
+		return err
+	}
+
+	p.cluster.mu.Lock()
+	defer p.cluster.mu.Unlock()
+	f.syncedBytes, err = f.fs.synced.read(f.File, f.syncedBytes)
+	return err
 }
 
-func (f file) Datasync() error { return f.Sync() }
+func (f *file) Datasync() error { return f.Sync() }
 
 // copyFiles copies a data directory. It leaves holes for the zeros, because bbolt extends its file by 16 MiB at a time.
 func copyFiles(to, from string) error {

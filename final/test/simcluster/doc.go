@@ -22,9 +22,20 @@
 // the member from its network and its disk, and copies its real files for the next start. The old server then shuts
 // down in the background, where nobody can hear it.
 //
-// In addition to the storm's rules, the cluster checks that all members are in the same state after the same
-// entry, even after a restart or a snapshot. It also checks that no received database is purged too early, and that a
-// clean shutdown ends in time and leaves no goroutine behind.
+// # Causes
+//
+// The storm's rules are about what clients see, and a client often needs a lot of bad luck to see a bug. A vote that
+// is sent before it is saved does harm only if the power fails in between, and a second candidate then asks in the
+// same term. The cluster therefore also checks these rules, and fails the first time that one is broken:
+//
+//   - A member sends a vote or acknowledges entries only when its disk has them.
+//   - A member applies an entry only when its own disk and those of a majority have it.
+//   - All members are in the same state after the same entry, even after a restart or a snapshot.
+//   - After every entry, a member's transport has exactly the other members as its peers.
+//   - No received database is purged too early.
+//   - A clean shutdown ends in time, and leaves no goroutine behind.
+//
+// For the same reason, a buffer is overwritten as soon as it is returned to a pool.
 //
 // # What is not covered
 //
@@ -71,5 +82,6 @@
 //
 // Start reading with conditions.go, which turns a seed into a storm. Then cluster.go implements the network,
 // member.go the life of a member, disk.go its disk, and events.go the faults and checks inside the server.
-// evidence.go explains a failure.
+// causes.go compares what a member does with what synced.go has found on its disk, and evidence.go explains
+// a failure.
 package simcluster

@@ -70,6 +70,10 @@ func (p *process) reach(step hop.Step) {
 
 // hop is the server's [hop.Hook].
 func (p *process) hop(step hop.Step, of hop.IDs) {
+	if step == hop.Applying { // check before a fault gives the disk time to catch up
+		p.checkDurable(position{of.Term, of.Index})
+	}
+
 	p.reach(step)
 	switch step {
 	case hop.Applying:
@@ -81,6 +85,7 @@ func (p *process) hop(step hop.Step, of hop.IDs) {
 	case hop.Taken:
 		time.Sleep(100 * time.Microsecond) // lets a request arrive while a watch stream has a backlog
 	case hop.Applied:
+		p.checkPeers(of.Index)
 		p.checkState(of.Index)
 	}
 }

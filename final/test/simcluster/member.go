@@ -9,10 +9,12 @@ import (
 	"os"
 	"runtime/pprof"
 	"strings"
+	"sync/atomic"
 	"testing/synctest"
 	"time"
 
 	"insideetcd/ch01-intro/ids"
+	"insideetcd/ch04-rafthttp/rafthttp"
 	"insideetcd/ch05-wal-snap/sim/simdisk"
 	"insideetcd/ch07-server/etcdserver"
 	"insideetcd/final/embed"
@@ -31,6 +33,7 @@ type member struct {
 	clusterState string        // the value of --initial-cluster-state
 	dir          string        // the data directory, which every crash replaces with a copy
 	walDisk      *simdisk.Disk // holds the write-ahead log
+	synced       *syncedLog    // what is durable on walDisk
 	powerOn      func()        // reconnects the machine after a power cut, or is nil
 
 	// These fields are guarded by cluster.mu.
@@ -49,6 +52,7 @@ type process struct {
 	crash context.CancelFunc
 
 	server          *etcdserver.EtcdServer // set once, with cluster.mu held
+	transport       *rafthttp.Transport    // set once, before the server starts
 	recovered       uint64                 // the index of the last entry that was in its database at the start
 	hasApplied      bool                   // whether it has begun to apply entries
 	compactRevision int64                  // as of the last entry that it applied
@@ -56,6 +60,9 @@ type process struct {
 	// These fields are guarded by cluster.mu.
 	listeners []net.Listener
 	exit      error // why the server stopped on its own
+
+	// hasUnsyncedName is true while a power cut could undo the renaming of a segment.
+	hasUnsyncedName atomic.Bool
 }
 
 // Start implements [storm.Cluster].
@@ -67,7 +74,7 @@ func (c *Cluster) Start(name string) error {
 	}
 
 	p := &process{member: m, done: make(chan struct{})}
-	p.fs = fileSystem{p, m.walDisk}
+	p.fs = fileSystem{p, m.walDisk, m.synced}
 	p.alive, p.crash = context.WithCancel(context.Background())
 	ctx, stop := context.WithCancel(p.alive)
 	p.stop = stop
@@ -114,6 +121,7 @@ func (p *process) config() (*embed.Config, error) {
 func (p *process) newServer(cfg etcdserver.ServerConfig) (*etcdserver.EtcdServer, error) {
 	cfg.PeerDial = p.dial
 	cfg.LogFS = p.fs
+	cfg.WrapTransport = p.wrapTransport
 
 	// No run is long enough to reach etcd's own values for these.
 	cfg.LeaseCheckpointInterval = time.Second
@@ -293,5 +301,10 @@ func (c *Cluster) Erase(name string) error {
 	m := c.member(name)
 	m.dir = c.newDir()
 	m.walDisk = simdisk.New(c.conditions.Storm.Seed)
+	m.synced = newSyncedLog()
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.syncedLogs = append(c.syncedLogs, m.synced)
 	return nil
 }

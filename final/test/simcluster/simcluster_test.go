@@ -20,10 +20,13 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+	"google.golang.org/grpc/experimental"
+	"google.golang.org/grpc/mem"
 
 	"insideetcd/ch01-intro/support/testenv"
 	"insideetcd/ch06-storage/interval"
 	"insideetcd/ch06-storage/mvcc"
+	"insideetcd/ch08-client/v3rpc/codec"
 	"insideetcd/final/test/storm"
 )
 
@@ -31,6 +34,11 @@ var (
 	firstSeed = flag.Uint64("first", 1, "the first seed that TestSeeds runs")
 	seedCount = flag.Uint64("seeds", 1, "the number of seeds that TestSeeds runs")
 )
+
+// The server's own pools overwrite returned buffers in all tests. This makes gRPC's pool do the same.
+func init() {
+	experimental.SetDefaultBufferPool(codec.ErasingPool{BufferPool: mem.DefaultBufferPool()})
+}
 
 // plainConditions returns the conditions for one round with the given kinds of clients.
 func plainConditions(clients ...string) Conditions {

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
-	"insideetcd/ch01-intro/api/mvccpb"
 	"insideetcd/ch08-client/clientv3"
 	"insideetcd/ch08-client/v3rpc/stub"
 )
@@ -223,7 +222,7 @@ func partAfter(begin int64, r clientv3.WatchResponse) *pb.WatchResponse {
 	}
 	for _, e := range r.Events {
 		if e.Kv.ModRevision > begin {
-			part.Events = append(part.Events, (*mvccpb.Event)(e))
+			part.Events = append(part.Events, e)
 		}
 	}
 	return part

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"runtime"
-	"slices"
 
 	"golang.org/x/net/bpf"
 )
@@ -18,20 +17,23 @@ import (
 
 // A system holds the numbers by which Linux identifies one architecture and its system calls.
 type system struct {
-	arch    uint32   // the AUDIT_ARCH constant
-	clone   uint32   // the clone system call, which creates both threads and processes
-	refused []uint32 // unshare, as well as fork and vfork if the architecture has them
-	reserve []uint32 // fallocate, memfd_create and shmget, which allocate space that no limit covers
+	arch  uint32 // the AUDIT_ARCH constant
+	calls map[string]uint32
 }
 
+// The numbers are listed here because package unix declares them only for the system that it is compiled for.
 var systems = map[string]system{
-	"linux/amd64": {arch: 0xc000003e, clone: 56, refused: []uint32{272, 57, 58}, reserve: []uint32{285, 319, 29}},
-	"linux/arm64": {arch: 0xc00000b7, clone: 220, refused: []uint32{97}, reserve: []uint32{47, 279, 194}},
+	"linux/amd64": {arch: 0xc000003e, calls: map[string]uint32{
+		"clone": 56, "unshare": 272, "fallocate": 285, "memfd_create": 319, "shmget": 29, "fork": 57, "vfork": 58,
+	}},
+	"linux/arm64": {arch: 0xc00000b7, calls: map[string]uint32{
+		"clone": 220, "unshare": 97, "fallocate": 47, "memfd_create": 279, "shmget": 194,
+	}},
 }
 
 // filter returns a BPF program that refuses the given system calls, as well as any clone call that
 // would create a process. The first rule that matches a call determines whether the call is allowed.
-func (s system) filter(refused []uint32) []bpf.Instruction {
+func (s system) filter(refused []string) []bpf.Instruction {
 	const (
 		// These are offsets in struct seccomp_data.
 		call  = 0
@@ -59,10 +61,12 @@ func (s system) filter(refused []uint32) []bpf.Instruction {
 	rule(arch, bpf.JumpNotEqual, s.arch, refuse)
 	rule(call, bpf.JumpBitsSet, x32, refuse)
 	rule(call, bpf.JumpEqual, clone3, refuse)
-	for _, number := range refused {
-		rule(call, bpf.JumpEqual, number, refuse)
+	for _, name := range refused {
+		if number, exists := s.calls[name]; exists {
+			rule(call, bpf.JumpEqual, number, refuse)
+		}
 	}
-	rule(call, bpf.JumpNotEqual, s.clone, allow)
+	rule(call, bpf.JumpNotEqual, s.calls["clone"], allow)
 	rule(flags, bpf.JumpBitsSet, thread, allow)
 	return append(program, bpf.RetConstant{Val: refuse})
 }
@@ -77,9 +81,9 @@ func openFilter(forNode bool) (*os.File, error) {
 		return nil, fmt.Errorf("there is no system call filter for %s", name)
 	}
 
-	refused := s.refused
+	refused := []string{"unshare", "fork", "vfork"}
 	if forNode {
-		refused = slices.Concat(s.refused, s.reserve)
+		refused = append(refused, "fallocate", "memfd_create", "shmget") // no limit covers the space they allocate
 	}
 	program, err := bpf.Assemble(s.filter(refused))
 	if err != nil {

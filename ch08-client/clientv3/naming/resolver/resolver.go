@@ -17,7 +17,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -29,8 +28,8 @@ import (
 
 type builder struct{ client *clientv3.Client }
 
-// NewBuilder returns a resolver builder for targets of the form etcd:///NAME. The client must stay open
-// for as long as any connection uses the builder.
+// NewBuilder returns a resolver builder for targets of the form etcd:///NAME. If the name itself begins
+// with a slash, the target has four. The client must stay open for as long as any connection uses the builder.
 func NewBuilder(client *clientv3.Client) (resolver.Builder, error) {
 	if client == nil {
 		return nil, errors.New("resolver: no etcd client")
@@ -44,7 +43,7 @@ func (builder) Scheme() string { return "etcd" }
 func (b builder) Build(
 	target resolver.Target, conn resolver.ClientConn, _ resolver.BuildOptions,
 ) (resolver.Resolver, error) {
-	manager, err := endpoints.NewManager(b.client, strings.TrimPrefix(target.Endpoint(), "/"))
+	manager, err := endpoints.NewManager(b.client, target.Endpoint())
 	if err != nil {
 		return nil, fmt.Errorf("resolver: target %s: %w", target.URL.String(), err)
 	}

@@ -35,18 +35,19 @@ func server(t *testing.T) (address string) {
 	return l.Addr().String()
 }
 
-// TestCallsGoToTheListedServers calls a service by its name while its servers change.
+// TestCallsGoToTheListedServers calls a service by its name while its servers change. The name begins
+// with a slash, which the resolver must keep.
 func TestCallsGoToTheListedServers(t *testing.T) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	client := v3rpctest.Client(t, v3rpctest.Start(t))
 	etcd, err := NewBuilder(client)
 	require.NoError(t, err)
-	conn, err := grpc.NewClient("etcd:///team/orders", grpc.WithResolvers(etcd),
+	conn, err := grpc.NewClient("etcd:////team/orders", grpc.WithResolvers(etcd),
 		grpc.WithTransportCredentials(insecure.NewCredentials()))
 	require.NoError(t, err)
 	defer conn.Close()
-	orders, err := endpoints.NewManager(client, "team/orders")
+	orders, err := endpoints.NewManager(client, "/team/orders")
 	require.NoError(t, err)
 
 	callReaches := func(want string) {
@@ -59,10 +60,10 @@ func TestCallsGoToTheListedServers(t *testing.T) {
 		}, 30*time.Second, time.Millisecond)
 	}
 	one, two := server(t), server(t)
-	require.NoError(t, orders.AddEndpoint(ctx, "team/orders/1", endpoints.Endpoint{Addr: one, Metadata: map[string]string{"zone": "eu"}}))
+	require.NoError(t, orders.AddEndpoint(ctx, "/team/orders/1", endpoints.Endpoint{Addr: one, Metadata: map[string]string{"zone": "eu"}}))
 	callReaches(one)
 	require.NoError(t, orders.Update(ctx, []*endpoints.UpdateWithOpts{
-		endpoints.NewAddUpdateOpts("team/orders/2", endpoints.Endpoint{Addr: two}), endpoints.NewDeleteUpdateOpts("team/orders/1"),
+		endpoints.NewAddUpdateOpts("/team/orders/2", endpoints.Endpoint{Addr: two}), endpoints.NewDeleteUpdateOpts("/team/orders/1"),
 	}))
 	callReaches(two)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"net/http"
 	"strings"
 	"time"
@@ -38,7 +39,8 @@ type env struct {
 	more   []*clientv3.Client // additional clients that the scenario has opened
 	prefix string             // all keys of the scenario begin with this
 	base   int64              // revisions are recorded relative to this one
-	lines  []string           // the transcript
+	random *rand.Rand
+	lines  []string // the transcript
 }
 
 // aborted is the panic value that stops a scenario after an unexpected error. [Scenario.Play] recovers
@@ -47,7 +49,7 @@ type aborted struct{ error }
 
 // setUp opens a client for the named scenario, and deletes any keys left over from earlier runs.
 func setUp(ctx context.Context, server Server, name string) (*env, error) {
-	s := &env{ctx: ctx, server: server, prefix: "interop/" + name + "/"}
+	s := &env{ctx: ctx, server: server, prefix: "interop/" + name + "/", random: rand.New(rand.NewPCG(*seed, 0))}
 	client, err := clientv3.New(s.config())
 	if err != nil {
 		return nil, fmt.Errorf("creating a client for %s: %w", server.Endpoint, err)
@@ -119,6 +121,9 @@ func outcome(err error) string {
 }
 
 func (s *env) key(name string) string { return s.prefix + name }
+
+// choose returns one of the choices at random.
+func (s *env) choose(choices ...string) string { return choices[s.random.IntN(len(choices))] }
 
 // rev formats a revision relative to s.base, as in "+3". Zero, which means no revision, stays "0".
 func (s *env) rev(revision int64) string {

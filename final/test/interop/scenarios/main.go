@@ -8,6 +8,13 @@ import (
 	"slices"
 )
 
+// The transcripts were recorded with the defaults of these flags. To search for further differences, run two
+// clients with other values, and compare their output.
+var (
+	seed   = flag.Uint64("seed", 1, "the seed of the generated scenarios")
+	rounds = flag.Int("rounds", 15, "the length of the generated scenarios")
+)
+
 func main() {
 	log.SetFlags(0)
 	var server Server

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/client/v3/naming/endpoints"
 	"go.etcd.io/etcd/client/v3/naming/resolver"
 	"google.golang.org/grpc"
@@ -43,10 +44,14 @@ func naming(s *env) {
 	for _, key := range slices.Sorted(maps.Keys(list)) {
 		s.record("listed %s, the server %t", key, list[key].Addr == s.server.Endpoint)
 	}
+	s.callByName(s.client, "etcd:///"+service)
+}
 
-	builder, err := resolver.NewBuilder(s.client)
+// callByName resolves a gRPC target through the client, and calls the health service at that address.
+func (s *env) callByName(client *clientv3.Client, target string) {
+	builder, err := resolver.NewBuilder(client)
 	s.must(err)
-	conn, err := grpc.NewClient("etcd:///"+service,
+	conn, err := grpc.NewClient(target,
 		grpc.WithResolvers(builder), grpc.WithTransportCredentials(insecure.NewCredentials()))
 	s.must(err)
 	defer conn.Close()
