@@ -194,6 +194,21 @@ func (opts checkOptions) runsOf(c track.Check) (runs int, isQuick bool) {
 	return c.QuickRuns, true
 }
 
+// thoroughTime limits the duration of a thorough check. No fixed number of runs suits every language and machine,
+// because a run with faults starts about ten processes, and Node.js or Java needs a tenth of a second for each.
+const thoroughTime = 10 * time.Minute
+
+// timeFor returns how long the first of the remaining checks may take, if all of them have to end by the deadline.
+// They share the time according to their points, so that slow checks cannot crowd out the random faults at the end.
+func timeFor(remaining []track.Check, deadline time.Time) time.Duration {
+	points := 0
+	for _, c := range remaining {
+		points += c.Points
+	}
+	share := time.Until(deadline) * time.Duration(remaining[0].Points) / time.Duration(points)
+	return max(share, time.Second)
+}
+
 // check implements the check command, which runs the tests of a stage (see [track.Check]) and stops at the
 // first failure. An argument of the form STAGE/CHECK, such as "own.2/calm", selects a single test.
 func (o *own) check(ctx context.Context, args []string) error {
@@ -239,9 +254,15 @@ func (o *own) check(ctx context.Context, args []string) error {
 func (o *own) runChecks(ctx context.Context, stage string, trial track.Trial, checks []track.Check,
 	opts checkOptions,
 ) error {
+	hasDeadline := opts.thorough && opts.runs <= 0
+	deadline := time.Now().Add(thoroughTime)
+	if hasDeadline {
+		o.say(texts.ThoroughTime, thoroughTime.Minutes())
+	}
+
 	differs := "" // describes the first sign that the node is not deterministic
 	var quickRuns, gradedRuns int
-	for _, c := range checks {
+	for i, c := range checks {
 		runs, isQuick := opts.runsOf(c)
 		trial.Runs = runs
 		if isQuick {
@@ -249,7 +270,11 @@ func (o *own) runChecks(ctx context.Context, stage string, trial track.Trial, ch
 			gradedRuns += c.Runs
 		}
 
-		v, err := o.runCheck(ctx, trial, c)
+		var limit time.Duration
+		if hasDeadline {
+			limit = timeFor(checks[i:], deadline)
+		}
+		v, err := o.runCheck(ctx, trial, c, limit)
 		if err != nil {
 			return err
 		}
@@ -272,21 +297,30 @@ func (o *own) runChecks(ctx context.Context, stage string, trial track.Trial, ch
 	return o.state.Write(o.root)
 }
 
-// progressDots is the number of dots that a check has printed when all of its runs have passed.
+// progressDots is the number of dots that a check has printed when all of its runs have passed, or its time is up.
 const progressDots = 10
 
 // runCheck runs one check with the settings in trial, and prints a line with its name, its progress and its result.
-func (o *own) runCheck(ctx context.Context, trial track.Trial, c track.Check) (track.Verdict, error) {
+// Unless limit is 0, it starts no more runs after that much time.
+func (o *own) runCheck(ctx context.Context, trial track.Trial, c track.Check,
+	limit time.Duration,
+) (track.Verdict, error) {
 	trial.Check = c.Name
 	fmt.Fprintf(o.out, "  %-13s %s ", c.Name, lang.Pad(c.Title.In(o.in), 46))
-	dots := 0
-	trial.Progress = func(passed int) {
-		for ; dots < progressDots*passed/trial.Runs; dots++ {
+	began := time.Now()
+	var dots, runs int
+	trial.Progress = func(passed int) bool {
+		runs = passed
+		due := progressDots * passed / trial.Runs
+		if limit > 0 {
+			due = max(due, int(progressDots*time.Since(began)/limit))
+		}
+		for ; dots < min(due, progressDots); dots++ {
 			fmt.Fprint(o.out, ".")
 		}
+		return dots < progressDots
 	}
 
-	began := time.Now()
 	v, err := judge.Try(ctx, trial)
 	fmt.Fprint(o.out, " ")
 	switch {
@@ -295,7 +329,10 @@ func (o *own) runCheck(ctx context.Context, trial track.Trial, c track.Check) (t
 	case v.Failure != nil:
 		o.show("✗")
 	default:
-		o.say(texts.RunsPassed, trial.Runs, time.Since(began).Seconds())
+		o.say(texts.RunsPassed, runs, time.Since(began).Seconds())
+		if runs < trial.Runs {
+			o.say(texts.OutOfTime, c.Runs, trial.Stage, c.Name, trial.Seed+uint64(runs))
+		}
 	}
 	return v, err
 }

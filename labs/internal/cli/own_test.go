@@ -4,6 +4,8 @@ import (
 	"context"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -12,37 +14,60 @@ import (
 )
 
 // A lenientJudge has two checks, and passes every run without starting a node.
-type lenientJudge struct{}
+type lenientJudge struct{ timePerRun time.Duration }
 
 func (lenientJudge) Checks(int) []track.Check {
-	return []track.Check{{Name: "short", Runs: 2, QuickRuns: 2}, {Name: "long", Runs: 160, QuickRuns: 20}}
+	return []track.Check{
+		{Name: "short", Points: 50, Runs: 2, QuickRuns: 2},
+		{Name: "long", Points: 50, Runs: 160, QuickRuns: 20},
+	}
 }
 
-func (lenientJudge) Try(_ context.Context, t track.Trial) (track.Verdict, error) {
+func (j lenientJudge) Try(_ context.Context, t track.Trial) (track.Verdict, error) {
 	for i := range t.Runs {
-		t.Progress(i + 1)
+		time.Sleep(j.timePerRun)
+		if !t.Progress(i + 1) {
+			break
+		}
 	}
 	return track.Verdict{}, nil
 }
 
-func TestAPlainCheckShowsItsProgressAndSaysWhatItLeftOut(t *testing.T) {
-	judge = lenientJudge{}
+// checkWith runs the check command with the given judge, and returns its output as one line.
+func checkWith(t *testing.T, j lenientJudge, args ...string) string {
+	judge = j
 	t.Cleanup(func() { judge = nil })
-	check := func(args ...string) string {
-		var out strings.Builder
-		o := &own{program: &program{root: t.TempDir(), out: &out}, track: lab.Lab{Tasks: []lab.Task{{ID: "own.1"}}}}
-		write(t, o.root, track.NodeFile, []byte("./node"))
-		require.NoError(t, o.check(t.Context(), args))
-		return strings.Join(strings.Fields(out.String()), " ")
-	}
+	var out strings.Builder
+	o := &own{program: &program{root: t.TempDir(), out: &out}, track: lab.Lab{Tasks: []lab.Task{{ID: "own.1"}}}}
+	write(t, o.root, track.NodeFile, []byte("./node"))
+	require.NoError(t, o.check(t.Context(), args))
+	return strings.Join(strings.Fields(out.String()), " ")
+}
 
-	plain := check()
+func TestAPlainCheckShowsItsProgressAndSaysWhatItLeftOut(t *testing.T) {
+	plain := checkWith(t, lenientJudge{})
 	require.Contains(t, plain, "short .......... ✓ 2 runs")
 	require.Contains(t, plain, "long .......... ✓ 20 runs")
 	require.Contains(t, plain, "made 22 runs, so it can miss rare bugs.")
-	require.Contains(t, plain, "Grading makes 162 runs, and -thorough makes 972.")
+	require.Contains(t, plain, "Grading makes 162 runs, and -thorough up to 972.")
 
-	thorough := check("-thorough")
+	thorough := checkWith(t, lenientJudge{}, "-thorough")
 	require.Contains(t, thorough, "long .......... ✓ 960 runs")
 	require.NotContains(t, thorough, "rare bugs")
+}
+
+func TestAThoroughCheckOfASlowNodeEndsAfterTenMinutes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		began := time.Now()
+		said := checkWith(t, lenientJudge{timePerRun: 2 * time.Second}, "-thorough")
+		require.Equal(t, 10*time.Minute, time.Since(began))
+		require.Contains(t, said, "about 10 minutes at most")
+		require.Contains(t, said, "✓ 12 runs, 24.0 s long .......... ✓ 288 runs")
+		require.Contains(t, said, "go run ./labs check own.1/long -thorough -seed 289")
+
+		slower := lenientJudge{timePerRun: time.Minute}
+		require.Contains(t, checkWith(t, slower, "-thorough"), "long .......... ✓ 5 runs", "each check gets its share")
+		require.Contains(t, checkWith(t, slower), "✓ 20 runs", "a plain check does not depend on the machine")
+		require.Contains(t, checkWith(t, slower, "-thorough", "-runs", "30"), "long .......... ✓ 30 runs")
+	})
 }

@@ -125,7 +125,9 @@ func (t trial) runSeeds() (first, failed *run) {
 				}
 				if !r.hasFailed() && t.Progress != nil {
 					passed++
-					t.Progress(passed)
+					if !t.Progress(passed) {
+						started.Store(runs)
+					}
 				}
 				mu.Unlock()
 			}

@@ -242,12 +242,15 @@ func TestANondeterministicNodePassesWithAWarning(t *testing.T) {
 	require.Regexp(t, `(?s)starting at S1.*first +disk {"op":"remove"`, v.Differs)
 }
 
-func TestProgressIsReportedAfterEachRun(t *testing.T) {
+func TestProgressIsReportedAfterEachRunAndCanEndTheTrial(t *testing.T) {
 	var reported []int
 	_, err := Judge{}.Try(t.Context(), track.Trial{
-		Stage: 1, Check: "put", Seed: 1, Runs: 3, Workers: 2,
-		Launch:   func(string) (*exec.Cmd, error) { return exec.Command(os.Args[0], "node", "differs"), nil },
-		Progress: func(passed int) { reported = append(reported, passed) },
+		Stage: 1, Check: "put", Seed: 1, Runs: 5, Workers: 1,
+		Launch: func(string) (*exec.Cmd, error) { return exec.Command(os.Args[0], "node", "differs"), nil },
+		Progress: func(passed int) bool {
+			reported = append(reported, passed)
+			return passed < 3
+		},
 	})
 	require.NoError(t, err)
 	require.Equal(t, []int{1, 2, 3}, reported)

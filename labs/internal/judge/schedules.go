@@ -206,23 +206,45 @@ func (d *director) leasedKeys() ([]*member, node.Request) {
 	return all, node.Request{Op: "keepalive", Lease: id}
 }
 
-// renewals checks that a lease lives while it is renewed, and then expires. Depending on the seed, the leader crashes
-// first, or all nodes restart from snapshots, or nothing happens and the lease has to expire on time.
-func renewals(d *director) {
-	all, renewal := d.leasedKeys()
+// keepRenewing keeps a lease alive for twice its TTL, while clients write other keys.
+func (d *director) keepRenewing(renewal node.Request) {
 	for range 6 {
 		d.wait(leaseSeconds * ticksPerSecond / 3)
 		d.write(3)
 		d.ask(renewal)
 	}
+}
+
+// renewals checks that a lease lives while it is renewed, and then expires. Depending on the seed, the leader crashes
+// first, or all nodes restart from snapshots, or the leader is replaced and later returns to office, or nothing happens
+// and the lease has to expire on time.
+func renewals(d *director) {
+	all, renewal := d.leasedKeys()
+	d.keepRenewing(renewal)
 	d.ask(node.Request{Op: "grant", Lease: renewal.Lease, TTL: 1}) // This must fail, and leave the lease as it is.
 
-	switch d.plan.Seed % 3 {
+	switch d.plan.Seed % 5 {
 	case 0:
 		d.crash(all[0])
 	case 1:
 		d.write(2 * d.snapshotEntries())
 		d.restart(all...)
+	case 2, 3:
+		// The deadline that the first leader knows passes while its successor accepts the renewals. If it is cut off
+		// during that time, it learns of them only from a snapshot.
+		d.elect(all[1], all[2])
+		d.heal()
+		if d.plan.Seed%5 == 2 {
+			d.keepRenewing(renewal)
+		} else {
+			d.connect(all[1:]...)
+			d.keepRenewing(renewal)
+			d.write(d.snapshotEntries())
+		}
+
+		d.heal()
+		d.await(20, notCaughtUp, d.haveCaughtUp)
+		d.elect(all[0], all[1:]...)
 	default:
 		d.await(leaseSeconds*ticksPerSecond/d.timeouts(1)+2, leaseLives, d.history.isSettled)
 	}

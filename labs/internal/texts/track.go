@@ -10,8 +10,8 @@ var (
 		ZH: "僅用於own，指定起始程式碼的`語言`：go、python、javascript、java、rust、cpp或none",
 	}
 	FlagThorough = lang.Text{
-		EN: "run each check six times as often as grading does",
-		ZH: "每項檢查跑的遍數增加到評分時的六倍",
+		EN: "run each check six times as often as grading does, but stop after about ten minutes in all",
+		ZH: "每項檢查跑的遍數增加到評分時的六倍，但總共最多跑十分鐘左右",
 	}
 	FlagSeed = lang.Text{
 		EN: "start at this `seed`; with STAGE/CHECK, run only this seed",
@@ -36,8 +36,18 @@ var (
 	}
 	RunsPassed     = lang.Text{EN: "✓ %d runs, %.1f s", ZH: "✓ %d遍，%.1f秒"}
 	LeftToThorough = lang.Text{
-		EN: "\nThis quick check made %d runs, so it can miss rare bugs. Grading makes %d runs, and -thorough makes %d.",
-		ZH: "\n這次是快速檢查，只跑了%d遍，可能漏掉少見的缺陷。評分時要跑%d遍，加上-thorough則跑%d遍。",
+		EN: "\nThis quick check made %d runs, so it can miss rare bugs. Grading makes %d runs, and -thorough up to %d.",
+		ZH: "\n這次是快速檢查，只跑了%d遍，可能漏掉少見的缺陷。評分時要跑%d遍，加上-thorough則最多跑%d遍。",
+	}
+	ThoroughTime = lang.Text{
+		EN: "This takes about %.0f minutes at most. A slow node gets fewer runs.",
+		ZH: "最多需要%.0f分鐘左右。節點越慢，能跑的遍數越少。",
+	}
+	OutOfTime = lang.Text{
+		EN: "    Its time is up. Grading makes %d runs. To try more:\n" +
+			"    go run ./labs check own.%d/%s -thorough -seed %d",
+		ZH: "    這一項的時間用完了（評分時跑%d遍）。想接著跑，就執行：\n" +
+			"    go run ./labs check own.%d/%s -thorough -seed %d",
 	}
 	StagePassed = lang.Text{
 		EN: "\nStage %s passes. Commit your work, then continue with:",

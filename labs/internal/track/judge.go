@@ -55,8 +55,8 @@ type Trial struct {
 	Launch func(dir string) (*exec.Cmd, error)
 
 	// Progress, if not nil, is called with the number of runs that have passed, each time that number grows.
-	// The calls do not overlap.
-	Progress func(passed int)
+	// The calls do not overlap. If it returns false, the judge finishes the runs in progress and starts no others.
+	Progress func(passed int) (wantsMore bool)
 }
 
 // A Verdict is the result of a trial.
