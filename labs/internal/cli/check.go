@@ -2,11 +2,12 @@ package cli
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"os"
 	"path"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -31,7 +32,7 @@ func runCheck(ctx context.Context, p *program, args []string) error {
 		return err
 	}
 
-	l, _, err := p.workspace()
+	l, state, err := p.workspace()
 	if err != nil {
 		return err
 	}
@@ -39,51 +40,42 @@ func runCheck(ctx context.Context, p *program, args []string) error {
 		return p.check(ctx, l, *only)
 	}
 
+	files, err := l.Submitted(state.Clone)
+	if err != nil {
+		return err
+	}
 	for {
-		seen, err := p.fingerprint(l)
-		if err != nil {
-			return err
-		}
+		seen := p.fingerprint(files)
 		if err := p.check(ctx, l, *only); err != nil {
 			return err
 		}
 
 		p.show("")
 		p.say(texts.Waiting)
-		for now := seen; now == seen; {
+		for p.fingerprint(files) == seen {
 			select {
 			case <-time.After(300 * time.Millisecond):
 			case <-ctx.Done():
 				return nil
 			}
-			if now, err = p.fingerprint(l); err != nil {
-				return err
-			}
 		}
 	}
 }
 
-// fingerprint returns a string that changes whenever one of the student's files changes.
-func (p *program) fingerprint(l lab.Lab) (string, error) {
-	clone, err := p.clone()
-	if err != nil {
-		return "", err
-	}
-	files, err := l.Submitted(clone)
-	if err != nil {
-		return "", err
-	}
-
-	var b strings.Builder
+// fingerprint returns a hash of the given files in the workspace.
+func (p *program) fingerprint(files []string) string {
+	hash := sha256.New()
 	for _, f := range files {
-		info, err := os.Stat(filepath.Join(p.root, filepath.FromSlash(f)))
-		if err != nil {
-			fmt.Fprintln(&b, f, "is missing") // an editor may be in the middle of replacing the file
-			continue
-		}
-		fmt.Fprintln(&b, f, info.ModTime(), info.Size())
+		content, _ := lab.ReadFile(os.DirFS(p.root), f) // an editor may be in the middle of replacing the file
+		fmt.Fprintf(hash, "%q %q\n", f, content)
 	}
-	return b.String(), nil
+	return hex.EncodeToString(hash.Sum(nil))
+}
+
+// fingerprintFor returns a hash of the student's files on which the named test depends.
+func (p *program) fingerprintFor(l lab.Lab, state lab.State, test string) string {
+	o, _ := p.overlayFor(l, state, test) // building and packing both report a missing file
+	return p.fingerprint(o.Paths())
 }
 
 // overlayFor returns an overlay that runs the named test the way the grader would. The lab's tests run
@@ -173,6 +165,7 @@ func (p *program) check(ctx context.Context, l lab.Lab, only string) error {
 	if err != nil {
 		return err
 	}
+	tested := p.fingerprintFor(l, state, only) // the student may edit the files while the tests run
 	binary, err := p.build(ctx, l, state, only)
 	if binary == nil {
 		return err
@@ -197,6 +190,11 @@ func (p *program) check(ctx context.Context, l lab.Lab, only string) error {
 	state.Failed = last.test
 	if last.Status == runner.Passed {
 		state.Failed = ""
+	}
+	if only == "" {
+		state.SetChecked("check", tested) // state.Done says which steps these files have passed
+	} else if only == l.Mutants.Test && last.Status == runner.Passed {
+		state.SetChecked("check -run "+only, tested)
 	}
 	if err := state.Write(p.root); err != nil {
 		return err

@@ -65,7 +65,17 @@ func runPack(_ context.Context, p *program, args []string) error {
 		p.say(texts.Unfinished, p.title(t))
 	}
 	p.say(texts.Packed, file)
+	p.warnOfChanges(state, "check", p.fingerprintFor(l, state, ""))
+	p.warnOfChanges(state, "check -run "+l.Mutants.Test, p.fingerprintFor(l, state, l.Mutants.Test))
 	return p.warnOfImports(l, state)
+}
+
+// warnOfChanges prints a warning if the command has tested other files than those with the given fingerprint.
+func (p *program) warnOfChanges(state lab.State, command, fingerprint string) {
+	if tested, ok := state.Checked[command]; ok && tested != fingerprint {
+		p.say(texts.ChangedSinceCheck)
+		p.show("  go run ./labs " + command)
+	}
 }
 
 // packingStudent parses the arguments of the pack command, and returns the ID of the student.

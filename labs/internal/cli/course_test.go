@@ -53,3 +53,26 @@ func TestACourse(t *testing.T) {
 		require.Contains(t, said, "Nothing was graded", "the tools of the sandbox are not in PATH")
 	}
 }
+
+func TestPackWarnsOfChangesSinceTheLastCheck(t *testing.T) {
+	testenv.Long(t)
+	l := newLearner(t)
+	l.starts("-student ann")
+	for file, check := range map[string]string{
+		election:                          "check",
+		"labs/2a-election/mutant_test.go": "check -run TestMutant",
+	} {
+		solution := read(t, l.clone, file)
+		write(t, l.workspace, file, solution)
+		l.runs(check)
+		write(t, l.workspace, answers, []byte(check))
+		require.NotContains(t, l.runs("pack"), "has changed", "no check reads the answers")
+
+		write(t, l.workspace, file, []byte(string(solution)+"typo"))
+		require.Contains(t, l.runs(check), "does not compile")
+		require.Regexp(t, "(?s)has changed.*go run ./labs "+check+"\n", l.runs("pack"))
+
+		write(t, l.workspace, file, solution)
+		require.NotContains(t, l.runs("pack"), "has changed")
+	}
+}

@@ -60,6 +60,7 @@ type own struct {
 	track     lab.Lab
 	state     lab.State
 	languages track.Languages
+	tested    string // the fingerprint of the sources that the check command is testing
 }
 
 // byWorkspace returns an action that calls onTrack in a workspace of the track, and inLab anywhere else.
@@ -234,6 +235,7 @@ func (o *own) check(ctx context.Context, args []string) error {
 	}
 
 	o.show(o.title(t))
+	o.tested = o.sourcesFingerprint()
 	program, err := o.languages.Local(ctx, o.root)
 	if err != nil {
 		return err
@@ -248,6 +250,12 @@ func (o *own) check(ctx context.Context, args []string) error {
 		In:      o.in,
 	}
 	return o.runChecks(ctx, t.ID, trial, checks, opts)
+}
+
+// sourcesFingerprint returns a hash of the source files that the student would hand in.
+func (o *own) sourcesFingerprint() string {
+	_, files, _ := o.languages.Sources(os.DirFS(o.root)) // a node that cannot be packed may still be checked
+	return o.fingerprint(slices.Sorted(maps.Keys(files)))
 }
 
 // runChecks runs checks of the given stage until one fails, reports the result, and saves the student's progress.
@@ -342,6 +350,7 @@ func (o *own) passed(stage string, wasThorough bool) {
 	if !slices.Contains(o.state.Done, stage) {
 		o.state.Done = append(o.state.Done, stage)
 	}
+	o.state.SetChecked("check "+stage, o.tested)
 
 	o.say(texts.StagePassed, stage)
 	if !wasThorough {
@@ -539,5 +548,10 @@ func (o *own) pack(_ context.Context, args []string) error {
 		return err
 	}
 	o.say(texts.TrackPacked, names, file)
+	if len(o.state.Done) == 0 {
+		o.say(texts.Unfinished, o.title(o.track.Tasks[0]))
+	} else {
+		o.warnOfChanges(o.state, "check "+slices.Max(o.state.Done), o.sourcesFingerprint())
+	}
 	return o.state.Write(o.root)
 }

@@ -71,3 +71,34 @@ func TestAThoroughCheckOfASlowNodeEndsAfterTenMinutes(t *testing.T) {
 		require.Contains(t, checkWith(t, slower, "-thorough", "-runs", "30"), "long .......... ✓ 30 runs")
 	})
 }
+
+func TestPackWarnsOfANodeThatHasNotPassed(t *testing.T) {
+	judge = lenientJudge{}
+	t.Cleanup(func() { judge = nil })
+	var out strings.Builder
+	harmless := []string{"go", "version"}
+	text := track.Language{Files: []string{".text"}, Runtime: []string{"go"}, Build: harmless, Run: harmless}
+	o := &own{
+		program:   &program{root: t.TempDir(), out: &out},
+		track:     lab.Lab{Tasks: []lab.Task{{ID: "own.1"}, {ID: "own.2"}}},
+		languages: track.Languages{"text": text},
+	}
+	pack := func() string {
+		out.Reset()
+		require.NoError(t, o.pack(t.Context(), []string{"-student", "ann"}))
+		return out.String()
+	}
+	write(t, o.root, track.NodeFile, []byte("text"))
+	write(t, o.root, "main.text", []byte("correct"))
+	require.Contains(t, pack(), "not been checked yet: own.1")
+
+	require.NoError(t, o.check(t.Context(), nil))
+	require.NotContains(t, pack(), "labs check")
+
+	write(t, o.root, "main.text", []byte("a typo"))
+	require.NoError(t, o.check(t.Context(), []string{"own.1/short"}))
+	require.Regexp(t, `(?s)has changed.*labs check own.1`, pack(), "one check is not the whole stage")
+
+	write(t, o.root, "main.text", []byte("correct"))
+	require.NotContains(t, pack(), "labs check")
+}

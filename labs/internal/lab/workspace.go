@@ -31,6 +31,17 @@ type State struct {
 	Done    []string       `json:"done,omitempty"`    // the steps that passed in the last check command
 	Hints   map[string]int `json:"hints,omitempty"`   // the number of hints shown for each task
 	Failed  string         `json:"failed,omitempty"`  // the test that failed in the last check command
+
+	// Checked maps a command, such as "check own.3", to a hash of the files that the command last tested.
+	Checked map[string]string `json:"checked,omitempty"`
+}
+
+// SetChecked records the hash of the files that a command has tested.
+func (s *State) SetChecked(command, hash string) {
+	if s.Checked == nil {
+		s.Checked = map[string]string{}
+	}
+	s.Checked[command] = hash
 }
 
 // ErrNoWorkspace is returned by [ReadState] if the tree has no [StateFile].

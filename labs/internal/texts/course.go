@@ -46,6 +46,10 @@ var (
 		EN: "This step has either failed or not been checked yet: %s\nRun `go run ./labs check` to find out which.",
 		ZH: "這一步還沒有檢查過，或者沒有通過：%s\n執行`go run ./labs check`就能知道是哪種情況。",
 	}
+	ChangedSinceCheck = lang.Text{
+		EN: "\nWarning: your code has changed, and may no longer pass. Run this, and pack again after any fix:",
+		ZH: "\n注意：程式碼後來又改過，不一定還能通過檢查。先執行下面的命令，如果有問題，改好之後重新打包：",
+	}
 	Packed = lang.Text{
 		EN: "`go run ./labs grade` shows your points, including those for your own test and your answers. Hand in this file:\n  %s",
 		ZH: "用`go run ./labs grade`可以查看得分，其中包括「自己寫測試」和問答題兩項。要繳交的檔案是：\n  %s",

@@ -120,7 +120,7 @@ func Start(ctx context.Context, dir, language string, s lab.State) error {
 	s.Lab = ID
 	s.Commit = module.Commit(s.Clone)
 	s.Student = cmp.Or(s.Student, old.Student)
-	s.Done, s.Hints = old.Done, old.Hints
+	s.Done, s.Hints, s.Checked = old.Done, old.Hints, old.Checked
 	return s.Write(dir)
 }
 
