@@ -37,20 +37,6 @@ func (s *Server) onRequestVote(m Message) {
 	s.reply(m, &RequestVoteReply{VoteGranted: true})
 }
 
-// upToDate reports whether a candidate's log is at least as up-to-date as the server's own. This
-// version compares the positions of the two logs' last entries.
-func (s *Server) upToDate(lastLogIndex, lastLogTerm uint64) bool {
-	mine := position2{s.log.lastTerm(), s.log.last()}
-	return !position2{lastLogTerm, lastLogIndex}.before(mine)
-}
-
-// position2 is the position of a log's last entry. Positions are ordered by term, and then by index.
-type position2 struct{ term, index uint64 }
-
-func (p position2) before(o position2) bool {
-	return p.term < o.term || p.term == o.term && p.index < o.index
-}
-
 // onRequestVoteReply records a vote, and makes the server the leader if it now has a majority. This
 // version recounts all the votes each time.
 func (s *Server) onRequestVoteReply(m Message) {

@@ -214,8 +214,7 @@ func TestAStudentIsGuidedThroughTheWholeLab(t *testing.T) {
 	l := newLearner(t)
 	l.starts("")
 	functions := []string{
-		"Server.electionTimeout", "Server.onRequestVote", "Server.upToDate",
-		"Server.onRequestVoteReply", "Server.becomeLeader",
+		"Server.electionTimeout", "Server.onRequestVote", "Server.onRequestVoteReply", "Server.becomeLeader",
 	}
 	alternative := "labs/2a-election/alt_election.go"
 	solution, err := cutter.Graft(read(t, l.workspace, election), read(t, l.clone, alternative), functions)

@@ -2,9 +2,11 @@ package course
 
 import (
 	"fmt"
+	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -13,6 +15,45 @@ import (
 
 	"github.com/stretchr/testify/require"
 )
+
+// Students read the lessons first, so a function that a lesson prints would earn points for copying.
+func TestNoLabInTheTimetableGradesAFunctionThatALessonPrints(t *testing.T) {
+	const root = "../../.."
+	project := os.DirFS(root)
+	timetable, err := fs.ReadFile(project, "labs/TEACHERS.md")
+	require.NoError(t, err)
+	weights, err := Weights(string(timetable))
+	require.NoError(t, err)
+	labs, err := lab.Load(root)
+	require.NoError(t, err)
+	lessons, err := fs.Glob(project, "ch*/README.md")
+	require.NoError(t, err)
+
+	declaration := regexp.MustCompile(`(?m)^func (?:\(\w+ \*?(\w+)\) )?(\w+)`)
+	printedIn := map[string]string{}
+	for _, lesson := range append(lessons, "final/course/drill/README.md") {
+		text, err := fs.ReadFile(project, lesson)
+		require.NoError(t, err)
+		for _, m := range declaration.FindAllStringSubmatch(string(text), -1) {
+			receiver, name := m[1], m[2]
+			printedIn[strings.TrimPrefix(receiver+"."+name, ".")] = lesson
+		}
+	}
+	require.NotEmpty(t, printedIn)
+
+	for _, l := range labs {
+		if !slices.ContainsFunc(weights, func(w Weight) bool { return w.Name == l.ID }) {
+			continue
+		}
+		for _, task := range l.Tasks {
+			for _, f := range task.Functions {
+				if lesson, ok := printedIn[f.Func]; ok {
+					t.Errorf("task %s asks for %s, which %s prints", task.ID, f.Func, lesson)
+				}
+			}
+		}
+	}
+}
 
 func TestEachStudentGetsDifferentHiddenSeeds(t *testing.T) {
 	key := Key("a secret of sixteen characters")
