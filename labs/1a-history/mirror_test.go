@@ -40,10 +40,11 @@ func TestWatchesAgreeWithReads(t *testing.T) {
 		}
 	})
 
-	// Random runs may miss a request that changes several keys in one revision, so the checkpoint also tests that
-	// directly.
+	// Random runs may miss a bug that loses data or breaks a central rule, so also test for those directly.
 	TestThePutsOfATransactionHaveOneRevision(t)
+	TestAPutDoesNotChangeThePast(t)
 	TestADeleteAddsOneRevision(t)
+	TestACompactionEndsAWatchThatIsBehind(t)
 }
 
 // keys is the number of keys that the random requests use. They are a, b, c and d.

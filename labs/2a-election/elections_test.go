@@ -20,7 +20,10 @@ func TestElections(t *testing.T) {
 		clusters.Play(t, paperengine.Engine{}, c, tried, "2.1")
 	})
 
-	// Random runs may miss a vote that is granted wrongly, so the checkpoint also tests that directly.
-	TestOneVotePerTerm(t)
+	// Random runs may miss a bug that loses data or breaks a central rule, so also test for those directly.
 	TestOnlyAnUpToDateLogGetsTheVote(t)
+	TestOneVotePerTerm(t)
+	TestAVoteIsSavedBeforeItIsSent(t)
+	TestAMajorityElectsALeader(t)
+	TestEachServerCountsOnce(t)
 }

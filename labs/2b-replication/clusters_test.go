@@ -17,6 +17,9 @@ func TestReplication(t *testing.T) {
 		clusters.Play(t, paperengine.Engine{}, sim.Draw("paper", 3+int(seed%3), seed), tried, "2.2")
 	})
 
-	// Random runs may miss the case in Figure 8 of the Raft paper, so the checkpoint also tests that directly.
+	// Random runs may miss a bug that loses data or breaks a central rule, so also test for those directly.
+	TestAMajorityCommits(t)
 	TestFigure8(t)
+	TestOnlyAConflictTruncatesTheLog(t)
+	TestAFollowerCommitsOnlyWhatTheRequestCovers(t)
 }

@@ -19,8 +19,14 @@ func TestSnapshots(t *testing.T) {
 		clusters.Play(t, paperengine.Engine{}, c, tried, "2.4")
 	})
 
-	// Random runs may miss how a snapshot affects the existing log, so the checkpoint also tests that directly.
+	// Random runs may miss a bug that loses data or breaks a central rule, so also test for those directly.
+	TestASnapshotReplacesTheBeginningOfTheLog(t)
+	TestOnlyAppliedEntriesAreCompacted(t)
+	TestACompactedIndexChangesNothing(t)
+	TestAFollowerFarBehindIsSentTheSnapshot(t)
 	TestASnapshotReplacesAShortOrConflictingLog(t)
+	TestTheLogContinuesAfterTheSnapshot(t)
 	TestALogThatHoldsTheSnapshotIsKept(t)
 	TestALateSnapshotChangesNothing(t)
+	TestEverySnapshotIsAnswered(t)
 }

@@ -19,6 +19,8 @@ func TestExtensions(t *testing.T) {
 		clusters.Play(t, paperengine.Engine{}, c, tried, "2.5")
 	})
 
-	// Random runs may miss a read that is answered too early, so the checkpoint also tests that directly.
+	// Random runs may miss a bug that loses data or breaks a central rule, so also test for those directly.
+	TestAPreVoteNeedsNoLeaderAndAnUpToDateLog(t)
 	TestAReadNeedsALaterRound(t)
+	TestAReadUsesTheCommitIndexAtItsStart(t)
 }

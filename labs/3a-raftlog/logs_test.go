@@ -22,6 +22,9 @@ func TestLogs(t *testing.T) {
 		clusters.Play(t, raftengine.Engine{}, c, tried, "3.1")
 	})
 
-	// Random runs may miss an append that arrives late, so the checkpoint also tests that directly.
+	// Random runs may miss a bug that loses data or breaks a central rule, so also test for those directly.
+	TestAVoteGoesToAnUpToDateLog(t)
 	TestALateAppendTruncatesNothing(t)
+	TestAReadyIsNotChangedLater(t)
+	TestTheWriteOfAReplacedEntryDoesNotCount(t)
 }

@@ -17,7 +17,13 @@ func TestClusters(t *testing.T) {
 		clusters.Play(t, engine, sim.DrawFor(engine, 3+int(seed%3), seed), tried, "3.2")
 	})
 
-	// Random runs may miss a message that is sent before the save, so the checkpoint also tests that directly.
+	// Random runs may miss a bug that loses data or breaks a central rule, so also test for those directly.
+	TestAReadyIsSavedInOrder(t)
+	TestAnErrorEndsTheSave(t)
 	TestANewTermOrVoteMakesEverythingWait(t)
 	TestVotesAndAcksWaitForTheSave(t)
+	TestALeaderSendsWhileItWrites(t)
+	TestOnlyStoredEntriesAreAppliedEarly(t)
+	TestTheWindowSlides(t)
+	TestAChangeWaitsUntilTheLastOneIsApplied(t)
 }

@@ -18,6 +18,10 @@ func TestReadsInClusters(t *testing.T) {
 		clusters.Play(t, engine, sim.DrawFor(engine, 3+int(seed%3), seed), tried, "3.1.5")
 	})
 
-	// Random runs may miss a read that is answered too early, so the checkpoint also tests that directly.
+	// Random runs may miss a bug that loses data or breaks a central rule, so also test for those directly.
+	TestAFollowerReportsTheAnswers(t)
+	TestANewLeaderWaitsForItsCommit(t)
 	TestAReadWaitsForItsOwnRound(t)
+	TestAReadNeedsAQuorumOfVoters(t)
+	TestALeaseBeginsWithItsRound(t)
 }

@@ -24,9 +24,12 @@ func TestTraffic(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) { play(t, seed) })
 	})
 
-	// Random runs may miss a dropped message that is not reported, so the checkpoint also tests that directly.
+	// Random runs may miss a bug that loses data or breaks a central rule, so also test for those directly.
 	TestADroppedMessageIsReported(t)
 	TestADroppedSnapshotIsReportedAsFailed(t)
+	TestConsecutiveAppendsUseTheShortForm(t)
+	TestOtherAppendsUseTheLongForm(t)
+	TestTheShortFormIsReadBack(t)
 }
 
 // play sends random appends from member a to member b, and resets their connections now and then. The messages

@@ -202,6 +202,12 @@ func (b *testLog) expectEntries(rule string, from walpb.Snapshot, want []pb.Entr
 	_, got, err := b.read(from)
 	expect(b, rule, lang.Text{EN: "error", ZH: "讀日誌時的錯誤"}, nil, err)
 	expect(b, rule, lang.Text{EN: "entries", ZH: "讀到的條目"}, show(want), show(got))
+	b.expectData(rule, want, got)
+}
+
+// expectData checks that the entries of two equally long lists have the same data.
+func (b *testLog) expectData(rule string, want, got []pb.Entry) {
+	b.T.Helper()
 	for i := range got {
 		what := explain.Sprintf(lang.Text{EN: "data of entry %s", ZH: "條目%s的資料"}, show(got[i:i+1]))
 		expect(b, rule, what, fmt.Sprintf("%q", want[i].Data), fmt.Sprintf("%q", got[i].Data))

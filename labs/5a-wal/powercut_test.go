@@ -42,7 +42,12 @@ func TestLogs(t *testing.T) {
 		s.damage()
 	})
 
-	// Random runs may miss damage that resembles a torn record, so the checkpoint also tests that directly.
+	// Random runs may miss a bug that loses data or breaks a central rule, so also test for those directly.
+	TestMissingEntriesAreReported(t)
+	TestEntriesComeBackInOrder(t)
+	TestALaterEntryReplacesTheOldOne(t)
+	TestAGapIsRefused(t)
+	TestARecordThatLacksASectorIsTorn(t)
 	TestARecordFollowedByDataIsNotTorn(t)
 	TestARecordThatWasAlteredIsNotTorn(t)
 }
@@ -99,7 +104,8 @@ func (s *powerCuts) saveUntilPowerCut() {
 	}
 	s.calls.Store(noPowerCut)
 	s.w.Close() // The process has died, so the error does not matter.
-	s.disk.PowerCut(simdisk.InOrder)
+	losses := []simdisk.Loss{simdisk.InOrder, simdisk.WholeSectors}
+	s.disk.PowerCut(losses[s.rnd.IntN(len(losses))])
 }
 
 // noPowerCut is a number of disk operations that no test reaches.
@@ -190,6 +196,7 @@ func (s *powerCuts) restart() {
 		EN: "%s, with any prefix of %s saved on top",
 		ZH: "在%s的基礎上，寫入了%s中的前幾個條目（也可以一個都沒有）",
 	}, show(s.log), show(s.pending)), show(list))
+	s.expectData(ruleKept, apply(s.log, s.pending[:survived]), list)
 
 	known := false
 	for _, promised := range s.state {

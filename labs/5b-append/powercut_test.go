@@ -40,8 +40,14 @@ func TestPowerCuts(t *testing.T) {
 		}
 	})
 
-	// Random runs may miss a Save that fails to sync, so the checkpoint also tests that directly.
+	// Random runs may miss a bug that loses data or breaks a central rule, so also test for those directly.
+	TestTheNewestListedSnapshotIsLoaded(t)
+	TestOnlyCommittedSnapshotsAreValid(t)
 	TestWhatMustBeSynced(t)
+	TestCommittingASnapshotIsSynced(t)
+	TestTheStepsOfACut(t)
+	TestTheNextSegmentContinuesTheLog(t)
+	TestAFailedCutIsFinal(t)
 }
 
 // follower is a member that remembers what it has saved successfully.

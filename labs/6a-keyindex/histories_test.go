@@ -16,7 +16,9 @@ var drawnKeys = []string{"a", "b", "c", "d"}
 // TestHistories applies random transactions, compactions and restarts to a store, and compares it with a model.
 // After each step, it reads every key at every revision that has not been compacted.
 func TestHistories(t *testing.T) {
-	// Random runs may miss a deletion at the compact revision. They earn no points unless that case passes.
+	// The seeds earn no points unless the lab's central rules hold, so check those first.
+	TestAReadFindsTheNewestChangeUpToItsRevision(t)
+	TestCompactionKeepsWhatAReadFinds(t)
 	TestTheDeletionAtTheCompactRevisionStays(t)
 
 	seeds.Each(20, 1, func(seed uint64, _ int) { history(t, seed) })

@@ -15,8 +15,11 @@ import (
 // TestSlowReceivers is the lab's checkpoint. It takes watchers through all of their states at random, and
 // compares each response with the history.
 func TestSlowReceivers(t *testing.T) {
-	// The seeds earn no points unless the lab's central rule holds, so check that first.
+	// The seeds earn no points unless the lab's central rules hold, so check those first.
+	TestNoFalseProgress(t)
 	TestAVictimRemembersItsRevision(t)
+	TestCatchingUpInChunks(t)
+	TestRefusedResponsesComeLater(t)
 
 	progressInEachState(t)
 	seeds.Each(6, 3, func(seed uint64, _ int) {

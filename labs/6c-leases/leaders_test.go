@@ -18,6 +18,13 @@ import (
 // time that its client was promised, and every lease must expire once the renewals stop.
 func TestChangingLeaders(t *testing.T) {
 	// The seeds earn no points unless the lab's central rules hold, so check those first.
+	TestANewLeaderGivesTheWholeTTL(t)
+	TestANewLeaderUsesACheckpoint(t)
+	TestAnOfferIsRepeated(t)
+	TestKeysAndLeaseAreDeletedTogether(t)
+	TestRevokeSeesChangesBeforeItsTransaction(t)
+	TestAFailedRevocationChangesNothing(t)
+	TestRefusedRenewals(t)
 	TestARenewalClearsTheCheckpoint(t)
 	TestALeaderWithoutAQuorumStopsRenewing(t)
 

@@ -21,6 +21,8 @@ func TestRandomChanges(t *testing.T) {
 	TestWhenAVoterMayBeRemoved(t)
 	TestWhenAVoterMayBeAdded(t)
 	TestWhenALearnerMayBePromoted(t)
+	TestWhichIDsAreValid(t)
+	TestARemovalIsRecordedInMemoryAndBothStores(t)
 
 	seeds.Each(20, 10, func(seed uint64, _ int) {
 		c := clusterOf(t, "VVV")

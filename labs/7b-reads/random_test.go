@@ -14,7 +14,12 @@ import (
 // every stage. In each round, f.playRound checks which reads have finished and with what result.
 func TestRandomRounds(t *testing.T) {
 	// The seeds earn no points unless the lab's central rules hold, so check those first.
+	TestWhichTransactionsAreSerializable(t)
+	TestAReadWaitsForItsIndex(t)
 	TestLaterReadsShareTheNextRound(t)
+	TestOnlyAResponseToTheCurrentRoundCounts(t)
+	TestALeaderChangeFailsAnUnconfirmedRound(t)
+	TestEveryWaitEnds(t)
 	TestNoWakeUpIsLost(t)
 
 	seeds.Each(8, 2, func(seed uint64, _ int) {

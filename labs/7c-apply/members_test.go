@@ -31,6 +31,12 @@ func TestMembersAgree(t *testing.T) {
 			m.play(rand.New(rand.NewPCG(seed, 74)), 40, c.size, c.rule)
 		}
 	})
+
+	// Random runs may miss a bug that loses data or breaks a central rule, so also test for those directly.
+	TestComparingAMissingKey(t)
+	TestACompareChecksEveryKeyInItsInterval(t)
+	TestNestedTransactions(t)
+	TestAnEntryOverTheQuotaRaisesTheAlarm(t)
 }
 
 // play applies random transactions through a guard that sees a database of the given size, and compares the

@@ -18,7 +18,10 @@ var newReportsLabel = lang.Text{EN: "new reports", ZH: "新收到的報告"}
 // though its stream keeps breaking.
 func TestBrokenStreams(t *testing.T) {
 	// The seeds earn no points unless the lab's central rules hold, so check those first.
+	TestStreamProgressDoesNotAdvanceAWatch(t)
+	TestEventsAreReportedOnce(t)
 	TestAWatchResumesAfterItsLastEvent(t)
+	TestFragmentsAreJoined(t)
 	TestAWriteIsSentOnce(t)
 
 	seeds.Each(8, 1, func(seed uint64, _ int) {

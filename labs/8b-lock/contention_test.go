@@ -14,8 +14,12 @@ import (
 // TestContention is the lab's checkpoint. Three to six sessions make random calls, and the owner of the lock
 // sometimes loses its key.
 func TestContention(t *testing.T) {
-	// The seeds earn no points unless the lab's central rule holds, so check that first.
+	// The seeds earn no points unless the lab's central rules hold, so check those first.
 	TestAFormerOwnerCannotWrite(t)
+	TestNoWriteWithoutAToken(t)
+	TestUnlockOfALostLock(t)
+	TestTryLockTakesOnlyAFreeLock(t)
+	TestAWaiterHasLostItsKey(t)
 
 	seeds.Each(20, 8, func(seed uint64, _ int) {
 		serve(t, func(s *server, a, b, c *user) {

@@ -47,6 +47,10 @@ func TestSalesSurviveCrashes(t *testing.T) {
 		expect(s, ruleOnce, seatLabel, i+1, s.sell(o, nil))
 	}
 	expect(s, ruleNext, seatLabel, len(s.sold)+1, s.sell(order("ann", 1), nil))
+
+	// The members have all caught up by now, so a stale read would go unnoticed otherwise.
+	s.fallBehind()
+	expect(s, ruleFresh, seatLabel, len(s.sold)+1, s.seat(order("ann", 1), nil))
 }
 
 // A sale serves several customers concurrently. Their calls overlap, but only one request is sent at a time,

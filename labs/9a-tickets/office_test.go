@@ -30,12 +30,17 @@ func TestAnOrderIsLookedUp(t *testing.T) {
 	// The response to request 1 is lost. If Seat returns an error, h.seat calls it again.
 	expect(h, ruleUnknown, seatLabel, 37, h.seat(order("ann", 12), faults{1: h.loseResponse}))
 
+	h.fallBehind()
+	expect(h, ruleFresh, seatLabel, 37, h.seat(order("ann", 12), nil))
+}
+
+// fallBehind makes serializable reads find nothing from now on.
+func (h *hall) fallBehind() {
 	h.Tell(lang.Text{
 		EN: "the office's member has not applied this sale yet",
 		ZH: "售票處連線的成員落後了，還沒有套用這次寫入",
 	})
 	h.behind = true
-	expect(h, ruleFresh, seatLabel, 37, h.seat(order("ann", 12), nil))
 }
 
 // Each new order gets the next seat, which is stored under the order's key. Repeating an order returns the same

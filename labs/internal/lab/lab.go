@@ -90,6 +90,10 @@ type Hidden struct {
 	Test   string `json:"test"`   // the name of the test, which must honor the -lab.seed flag
 	Seeds  int    `json:"seeds"`  // the number of seeds to run
 	Points int    `json:"points"` // the total for all seeds
+
+	// Bugs lists the IDs of the planted bugs that lose data or break the lab's central rule. Code with one
+	// of these bugs must fail the test with every seed.
+	Bugs []string `json:"bugs"`
 }
 
 // Mutants describes the part of a lab in which the student writes a test. That test has to detect

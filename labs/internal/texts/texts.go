@@ -359,8 +359,8 @@ var (
 		{EN: "the starter code compiles, passes go vet, and earns no points", ZH: "起始程式碼能通過編譯和go vet，並且得0分"},
 		{EN: "emptying one task makes its own tests fail, and no others", ZH: "清空某個任務的程式碼後，只有該任務的測試失敗"},
 		{
-			EN: "each planted bug is caught, and the first failure names its rule",
-			ZH: "植入的每個缺陷都能被發現，而且第一條失敗資訊就指出了它違反的規則",
+			EN: "each planted bug is caught, the first failure names its rule, and central bugs fail the checkpoint",
+			ZH: "植入的每個缺陷都能被發現，第一條失敗資訊就指出了它違反的規則，而且有核心缺陷就通不過綜合測試",
 		},
 		{EN: "a different correct solution also passes", ZH: "換一種正確的寫法也能通過"},
 		{EN: "no test is flaky when repeated in random order, on 1 and 8 threads", ZH: "分別用1個和8個執行緒、按隨機順序反覆測試，結果都穩定"},
