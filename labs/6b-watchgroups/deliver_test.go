@@ -5,6 +5,7 @@ import (
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch06-storage/mvcc"
+	"insideetcd/labs/internal/explain"
 
 	"github.com/stretchr/testify/require"
 )
@@ -66,10 +67,14 @@ func TestAVictimRemembersItsRevision(t *testing.T) {
 	s.responses()
 
 	s.Tell(lang.Text{
-		EN: "revision 4 did not fit; to see where W1 continues, the test empties the store and keeps W1",
-		ZH: "revision 4的事件放不下。為了看出W1會從哪裡補起，測試保留W1，清空資料，再從revision 2重新寫入",
+		EN: "revision 4 did not fit; to see where W1 continues, the test rewinds the store and puts a at 2 to 5",
+		ZH: "revision 4的事件放不下。為了看出W1會從哪裡補起，測試保留W1，清空資料，再把a寫入四次（revision 2到5）",
 	})
 	require.NoError(t, s.Restore(newDisk(t)))
+	story := s.Story
+	s.Story = story.Branch() // keeps the repeated revisions out of the story
+	s.T = explain.Silent(t)
 	s.write("+a", "+a", "+a", "+a")
+	s.Story = story
 	s.expectTaken(ruleVictim, "W1 [+a@4 +a@5] rev 5")
 }
