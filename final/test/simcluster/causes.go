@@ -3,6 +3,7 @@ package simcluster
 import (
 	"fmt"
 	"maps"
+	"time"
 
 	"insideetcd/ch01-intro/ids"
 	"insideetcd/ch03-etcdraft/raft"
@@ -65,7 +66,7 @@ func (p *process) checkDurable(e position) {
 	c.mu.Lock()
 	isSynced, copies := p.fs.synced.has(e), 0
 	for _, disk := range c.syncedLogs {
-		if disk.everHad[e] {
+		if _, ok := disk.everHad[e]; ok {
 			copies++
 		}
 	}
@@ -77,6 +78,22 @@ func (p *process) checkDurable(e position) {
 		c.violate(fmt.Errorf("%s applies entry %d before it is on its disk", p.Name, e.index))
 	case e.term > 1 && copies <= len(c.members)/2: // each member writes the entries of term 1 by itself
 		c.violate(fmt.Errorf("%s applies entry %d, which is on only %d disks", p.Name, e.index, copies))
+	}
+}
+
+// checkRaftWaits checks that Raft does not take a membership change for applied before it is. Otherwise the
+// member could campaign among the wrong voters.
+func (p *process) checkRaftWaits(e position) {
+	p.cluster.mu.Lock()
+	isChange := p.fs.synced.everHad[e] != raftpb.EntryNormal
+	p.cluster.mu.Unlock()
+	if !isChange {
+		return
+	}
+
+	time.Sleep(time.Microsecond) // lets the other goroutines get as far as they can
+	if p.server.RaftStatus().Applied >= e.index && p.alive.Err() == nil {
+		p.cluster.violate(fmt.Errorf("%s advances past the membership change %d before applying it", p.Name, e.index))
 	}
 }
 

@@ -30,6 +30,8 @@
 //
 //   - A member sends a vote or acknowledges entries only when its disk has them.
 //   - A member applies an entry only when its own disk and those of a majority have it.
+//   - A commit index reaches the disk only after the entries or the snapshot that it covers.
+//   - Raft does not move past a membership change until the change has been applied.
 //   - All members are in the same state after the same entry, even after a restart or a snapshot.
 //   - After every entry, a member's transport has exactly the other members as its peers.
 //   - No received database is purged too early.

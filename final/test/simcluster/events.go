@@ -82,6 +82,7 @@ func (p *process) hop(step hop.Step, of hop.IDs) {
 		}
 		p.hasApplied = true
 		p.suffer(&p.slowApply)
+		p.checkRaftWaits(position{of.Term, of.Index})
 	case hop.Taken:
 		time.Sleep(100 * time.Microsecond) // lets a request arrive while a watch stream has a backlog
 	case hop.Applied:

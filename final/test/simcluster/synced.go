@@ -2,6 +2,7 @@ package simcluster
 
 import (
 	"encoding/binary"
+	"fmt"
 	"io"
 
 	"insideetcd/ch03-etcdraft/raftpb"
@@ -20,12 +21,12 @@ type syncedLog struct {
 	snapshot uint64 // the index of the newest snapshot
 	last     uint64 // the index of the last entry
 
-	terms   map[uint64]uint64 // the term of each entry, keyed by its index
-	everHad map[position]bool // also has the entries that were overwritten later
+	terms   map[uint64]uint64             // the term of each entry, keyed by its index
+	everHad map[position]raftpb.EntryType // also has the entries that were overwritten later
 }
 
 func newSyncedLog() *syncedLog {
-	return &syncedLog{terms: map[uint64]uint64{}, everHad: map[position]bool{}}
+	return &syncedLog{terms: map[uint64]uint64{}, everHad: map[position]raftpb.EntryType{}}
 }
 
 // has reports whether the log has an entry, or a committed snapshot that covers it. The term 0 matches any entry
@@ -71,6 +72,9 @@ func (l *syncedLog) add(encoded []byte) error {
 	switch record.Type {
 	case wal.StateType:
 		err = l.state.Unmarshal(record.Data)
+		if l.state.Commit > max(l.last, l.snapshot) { // a power cut could end the log right here
+			return fmt.Errorf("the commit index %d was written before the entries or the snapshot", l.state.Commit)
+		}
 	case wal.SnapshotType:
 		var s walpb.Snapshot
 		err = s.Unmarshal(record.Data)
@@ -79,7 +83,7 @@ func (l *syncedLog) add(encoded []byte) error {
 		var e raftpb.Entry
 		err = e.UnmarshalAliased(record.Data)
 		l.last, l.terms[e.Index] = e.Index, e.Term
-		l.everHad[position{e.Term, e.Index}] = true
+		l.everHad[position{e.Term, e.Index}] = e.Type
 	}
 	return err
 }
