@@ -3,6 +3,7 @@ package lease
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 )
@@ -67,9 +68,6 @@ func (c *core) promote(now time.Time, extend time.Duration) {
 			}
 		}
 		c.start(next.l, expiry, now)
-		if c.checkpointInterval > 0 && next.l.hasPlaceholder() {
-			c.checkpoints.set(next.l, now)
-		}
 	}
 }
 
@@ -163,6 +161,27 @@ type checkpoint struct {
 	remaining int64
 }
 
+// hasPlaceholder reports whether the lease's checkpoint is one that [initAndRecover] has made up.
+func (c *core) hasPlaceholder(id ID) bool {
+	l := c.leases[id]
+	return l != nil && l.remaining == l.ttl
+}
+
+// toClear returns the leases whose checkpoints should be cleared before the given lease is renewed.
+//
+// The first renewal that finds a placeholder clears all placeholders. Otherwise a client with thousands of
+// leases would wait for one commit after another, and its short leases would expire in the meantime.
+func (c *core) toClear(id ID) []ID {
+	if c.hasPlaceholder(id) {
+		all := slices.Sorted(maps.Keys(c.leases))
+		return slices.DeleteFunc(all, func(other ID) bool { return !c.hasPlaceholder(other) })
+	}
+	if l := c.leases[id]; l != nil && l.remaining == 0 && !l.checkpointSent {
+		return nil // another renewal has cleared it
+	}
+	return []ID{id}
+}
+
 // dueCheckpoints returns up to limit checkpoints that should now be sent through the Raft log.
 func (c *core) dueCheckpoints(now time.Time, limit int) (list []checkpoint) {
 	for len(list) < limit {
@@ -173,7 +192,7 @@ func (c *core) dueCheckpoints(now time.Time, limit int) (list []checkpoint) {
 
 		c.scheduleCheckpoint(l, now)
 		if remaining := l.checkpointValue(now); remaining != l.remaining {
-			l.checkpointSent = l.checkpointSent || remaining > 0
+			l.checkpointSent = true
 			list = append(list, checkpoint{l.id, remaining})
 		}
 	}
@@ -188,16 +207,11 @@ func (l *lease) checkpointValue(now time.Time) (remaining int64) {
 		return l.remaining // the lease is about to be revoked, so leave its checkpoint unchanged
 	}
 	remaining = ceilSeconds(left)
-	if remaining >= l.ttl || l.hasPlaceholder() {
+	if remaining >= l.ttl {
 		return 0
 	}
 	return remaining
 }
-
-// hasPlaceholder reports whether the lease's checkpoint is one that [initAndRecover] has made up. A new primary
-// clears all of those immediately, in batches. If each renewal had to clear its own, a client with thousands
-// of leases would wait for as many commits, and its short leases would expire in the meantime.
-func (l *lease) hasPlaceholder() bool { return l.remaining == l.ttl }
 
 // scheduleCheckpoint schedules the lease's next checkpoint for one interval from now. If the lease
 // will expire before then, no checkpoint is scheduled, because it would not be worth a Raft entry.

@@ -7,6 +7,8 @@ import (
 	"log/slog"
 	"path/filepath"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -17,6 +19,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	dto "github.com/prometheus/client_model/go"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
@@ -370,6 +373,46 @@ func TestRegression_L10_TheFirstRenewalAfterARestartClearsTheCheckpoint(t *testi
 				"L10: only the first renewal of the long lease clears a checkpoint")
 		})
 	}
+}
+
+// After a restart, the first attempt to clear the placeholders is lost. Then all 2,500 leases are renewed
+// concurrently, which must take only three requests, sent at the same time.
+func TestOneRenewalClearsAllPlaceholders(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const leases = 2500
+		m := newMember(t, Config{})
+		for id := range ID(leases) {
+			m.grant(id+1, 600)
+		}
+		m = m.restart()
+		defer m.stop()
+		m.SetCheckpointer(func(context.Context, *pb.LeaseCheckpointRequest) error { return errors.New("dropped") })
+		m.Promote(0)
+		_, err := m.Renew(t.Context(), 1)
+		require.ErrorContains(t, err, "dropped")
+
+		var requests atomic.Int64
+		m.SetCheckpointer(func(_ context.Context, r *pb.LeaseCheckpointRequest) error {
+			requests.Add(1)
+			time.Sleep(time.Second)
+			for _, c := range r.Checkpoints {
+				assert.NoError(t, m.Checkpoint(ID(c.ID), c.Remaining_TTL))
+			}
+			return nil
+		})
+
+		began := time.Now()
+		var renewals sync.WaitGroup
+		for id := range ID(leases) {
+			renewals.Go(func() {
+				_, err := m.Renew(t.Context(), id+1)
+				assert.NoError(t, err)
+			})
+		}
+		renewals.Wait()
+		require.EqualValues(t, 3, requests.Load())
+		require.Equal(t, time.Second, time.Since(began))
+	})
 }
 
 // A member that does not persist checkpoints can still find one on disk, for example in a snapshot from a member

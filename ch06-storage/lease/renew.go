@@ -4,7 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
+	"slices"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 )
@@ -70,22 +74,42 @@ func (s *lessor) waitFor(id ID) <-chan struct{} {
 // checkpoint records the time left before the renewal. If the checkpoint were not cleared, the next
 // leader would trust it and expire the lease sooner than promised.
 func (s *lessor) clearCheckpointAndRenew(ctx context.Context, id ID) (int64, <-chan struct{}, error) {
-	if err := s.checkpointing.Acquire(ctx, 1); err != nil {
+	units := int64(1)
+	s.mu.Lock()
+	if s.core.hasPlaceholder(id) {
+		units = math.MaxInt64 // so that only one renewal clears all the placeholders
+	}
+	s.mu.Unlock()
+
+	if err := s.checkpointing.Acquire(ctx, units); err != nil {
 		return 0, nil, context.Cause(ctx)
 	}
-	defer s.checkpointing.Release(1)
+	defer s.checkpointing.Release(units)
 
 	s.mu.Lock()
-	cp := s.checkpointer
+	cp, ids := s.checkpointer, s.core.toClear(id)
 	s.mu.Unlock()
 
 	if cp != nil {
-		err := cp(ctx, &pb.LeaseCheckpointRequest{Checkpoints: []*pb.LeaseCheckpoint{{ID: int64(id)}}})
-		if err != nil {
+		if err := cp.clear(ctx, ids); err != nil {
 			return 0, nil, fmt.Errorf("lease: cannot renew lease %x: clearing its checkpoint: %w", uint64(id), err)
 		}
 	}
 	return s.tryRenew(id, true)
+}
+
+// clear clears the checkpoints of the given leases. It proposes all batches concurrently, so that they can
+// share a sync.
+func (cp Checkpointer) clear(ctx context.Context, ids []ID) error {
+	var batches errgroup.Group
+	for batch := range slices.Chunk(ids, checkpointsPerRequest) {
+		r := &pb.LeaseCheckpointRequest{}
+		for _, id := range batch {
+			r.Checkpoints = append(r.Checkpoints, &pb.LeaseCheckpoint{ID: int64(id)})
+		}
+		batches.Go(func() error { return cp(ctx, r) })
+	}
+	return batches.Wait()
 }
 
 func (s *lessor) Promote(extend time.Duration) {

@@ -201,3 +201,27 @@ func TestOpeningAWatchEndsNoOtherWatch(t *testing.T) {
 		}
 	})
 }
+
+// Each watch outlives its token, and so keeps a stream open. At the limit of 16 streams, a new watch fails as it
+// does in etcd's client, until one of the streams is no longer needed.
+func TestOutdatedTokensLeaveFewStreamsBehind(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := startTenant(t)
+		watch := func(ctx context.Context) error {
+			r := <-n.app.Watch(ctx, "kept/a", clientv3.WithCreatedNotify())
+			time.Sleep(auth.DefaultTokenTTL + 2*time.Second)
+			return r.Err()
+		}
+
+		first, cancelFirst := context.WithCancel(t.Context())
+		require.NoError(t, watch(first))
+		for range 15 {
+			require.NoError(t, watch(t.Context()))
+		}
+		require.ErrorContains(t, watch(t.Context()), "invalid auth token")
+
+		cancelFirst()
+		synctest.Wait()
+		require.NoError(t, watch(t.Context()))
+	})
+}

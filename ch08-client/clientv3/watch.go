@@ -159,15 +159,13 @@ func (w *watcher) join(c *watchCaller) {
 		return
 	}
 
-	streams := w.streams[key]
-	if len(streams) == 0 || streams[len(streams)-1].stale.Load() {
-		fresh := newWatchStream(w, key, c.ctx)
-		streams = append(streams, fresh)
-		w.streams[key] = streams
-		w.running.Go(fresh.run)
+	s := w.streamFor(key)
+	if s == nil {
+		s = newWatchStream(w, key, c.ctx)
+		w.streams[key] = append(w.streams[key], s)
+		w.running.Go(s.run)
 	}
 
-	s := streams[len(streams)-1]
 	s.watches++
 	s.inbox.push(streamInput{add: c})
 	w.running.Go(func() {
@@ -178,6 +176,29 @@ func (w *watcher) join(c *watchCaller) {
 			c.end()
 		}
 	})
+}
+
+// maxStreams limits the streams for one kind of metadata. Each outdated token can leave a stream behind. If
+// those used up the limit that a server or a proxy sets for a connection, all of the client's calls would hang.
+const maxStreams = 16
+
+// streamFor returns the stream on which to create a watch, or nil if a new stream should be opened. It returns
+// a stale stream only if there is no room for another. The caller must hold w.mu.
+func (w *watcher) streamFor(key string) *watchStream {
+	for i, s := range w.streams[key] {
+		if !s.stale.Load() || i == maxStreams-1 {
+			return s
+		}
+	}
+	return nil
+}
+
+// retire marks s as stale, and reports whether another stream could take a watch that s has refused.
+func (w *watcher) retire(s *watchStream) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	s.stale.Store(true)
+	return w.streamFor(s.key) != s
 }
 
 // leave is called when a watch has left s. It shuts s down if no watches remain on it.

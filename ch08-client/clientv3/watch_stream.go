@@ -146,12 +146,12 @@ func (s *watchStream) take(in streamInput) {
 			RequestUnion: &pb.WatchRequest_ProgressRequest{ProgressRequest: &pb.WatchProgressRequest{}}})
 	case in.connected != nil:
 		s.sendQueue = in.connected
+		s.stale.Store(false) // the new gRPC stream has the current token
 	case in.response != nil:
 		reports, send := s.core.receive(in.response)
 		s.pending = append(s.pending, send...)
 		if len(reports) > 0 && s.owner.client.tokenRefused(createError(in.response)) {
-			s.stale.Store(true)
-			reports[0].moves = true
+			reports[0].moves = s.owner.retire(s)
 		}
 		s.report(reports)
 	case in.failed != nil:

@@ -46,7 +46,8 @@ func NewElection(s *Session, name string) *Election {
 // leaderRev. A slash may be appended to the name, which etcd's package requires.
 //
 // The handle does not inherit the victory. If the leader was elected with another lease, Campaign joins
-// the queue like any other candidate.
+// the queue like any other candidate. If the handle has taken over the leader's key by calling Proclaim,
+// Campaign resigns first.
 func ResumeElection(s *Session, name string, leaderKey string, leaderRev int64) *Election {
 	e := NewElection(s, strings.TrimSuffix(name, "/"))
 
@@ -85,10 +86,13 @@ func (e *Election) useOwnKey(ctx context.Context) error {
 
 	// Proclaim attaches the other session's key to this session's lease. Such a key has to be deleted, because
 	// the session would otherwise wait forever behind a key that it keeps alive itself.
-	if e.key != "" {
-		adopted := clientv3.Compare(clientv3.LeaseValue(e.key), "=", e.session.lease)
+	adopted := clientv3.Compare(clientv3.LeaseValue(e.key), "=", e.session.lease)
+	for e.key != "" {
 		_, err := e.session.client.Txn(ctx).If(e.createdAt(e.rev), adopted).Then(clientv3.OpDelete(e.key)).Commit()
-		if err != nil {
+		if err == nil {
+			break
+		}
+		if !shouldRetry(err) || !pause(ctx) {
 			return err
 		}
 	}
