@@ -94,6 +94,7 @@ func TestAShortLeaseSurvivesBehindManyLongOnesAfterARestart(t *testing.T) {
 			grant(t, s, short, 5)
 			s.Stop()
 
+			cfg.UnsafeNoFsync = false
 			s = started(t, cfg)
 			onSync(s, func() error {
 				time.Sleep(5 * time.Millisecond)

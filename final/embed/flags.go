@@ -168,9 +168,11 @@ func declareExperimental(fs *pflag.FlagSet, c *Config) {
 }
 
 func declareChecks(fs *pflag.FlagSet, c *Config) {
-	fs.BoolVar(&c.ExperimentalInitialCorruptCheck, "experimental-initial-corrupt-check", c.ExperimentalInitialCorruptCheck,
+	fs.BoolVar(&c.ExperimentalInitialCorruptCheck, "experimental-initial-corrupt-check",
+		c.ExperimentalInitialCorruptCheck,
 		"compare this member's data with its peers' at startup")
-	fs.BoolVar(&c.ExperimentalCompactHashCheckEnabled, "experimental-compact-hash-check-enabled", c.ExperimentalCompactHashCheckEnabled,
+	fs.BoolVar(&c.ExperimentalCompactHashCheckEnabled, "experimental-compact-hash-check-enabled",
+		c.ExperimentalCompactHashCheckEnabled,
 		"compare the hashes that the members compute while compacting")
 	fs.DurationVar(&c.CorruptCheckTime, "corrupt-check-time", c.CorruptCheckTime,
 		"how often to compare all members' data (0 means never)")

@@ -160,6 +160,12 @@ func (s *sequence) resume(t *rapid.T) {
 	if rapid.Bool().Draw(t, "proclaim") {
 		_ = election.Proclaim(t.Context(), "resumed") // fails if the key is gone
 	}
+	if original.lease != h.lease && rapid.Bool().Draw(t, "the owner dies") {
+		_, _ = s.client.Revoke(t.Context(), original.lease) // it may have ended already
+		s.ended[original.lease] = true
+		s.addSession(t)
+		s.requireOneOwner(t)
+	}
 	if rapid.Bool().Draw(t, "campaign") {
 		h.start(t)
 	}

@@ -27,7 +27,8 @@ func (t checkedTransport) Send(messages []raftpb.Message) {
 	p := t.process
 	for _, m := range messages {
 		if p.alive.Err() == nil && !p.canKeepPromise(m) {
-			p.cluster.violate(fmt.Errorf("%s sends a promise that is not on its disk: %s", p.Name, raft.DescribeMessage(m)))
+			p.cluster.violate(fmt.Errorf("%s sends a promise that is not on its disk: %s",
+				p.Name, raft.DescribeMessage(m)))
 		}
 	}
 	t.Transport.Send(messages)
