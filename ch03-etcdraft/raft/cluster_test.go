@@ -579,3 +579,43 @@ func TestAPreVoteFromAnEarlierCampaignDoesNotCount(t *testing.T) {
 	require.NoError(t, c.node(1).Step(granted))
 	require.Equal(t, StateCandidate, c.raft(1).state)
 }
+
+// Unlike a granted pre-vote, a refused one carries its sender's real term. The candidate has to adopt that term,
+// or it would keep asking for a term that is over.
+func TestARefusedPreVoteRevealsTheCurrentTerm(t *testing.T) {
+	c := newTestCluster(t, 3, func(c *Config) { c.PreVote = true })
+	require.NoError(t, c.node(1).Campaign())
+	require.NoError(t, c.node(1).Step(pb.Message{Type: pb.MsgPreVoteResp, From: 3, To: 1, Term: 9, Reject: true}))
+	require.Equal(t, StateFollower, c.raft(1).state)
+	require.EqualValues(t, 9, c.raft(1).Term)
+}
+
+func TestALeaderSendsHeartbeatsOncePerHeartbeatTick(t *testing.T) {
+	c := newTestCluster(t, 2, func(c *Config) { c.HeartbeatTick = 3 })
+	c.elect(1)
+	for range 8 {
+		c.node(1).Tick()
+	}
+	require.Len(t, c.node(1).Ready().Messages, 2)
+}
+
+func TestAForwardedProposalDoesNotShareTheCallersSlice(t *testing.T) {
+	c := newTestCluster(t, 2)
+	c.elect(1)
+	entries := []pb.Entry{{Data: []byte("a")}}
+	require.NoError(t, c.node(2).Step(pb.Message{Type: pb.MsgProp, From: 2, Entries: entries}))
+	entries[0] = pb.Entry{}
+	require.Equal(t, "a", string(c.node(2).Ready().Messages[0].Entries[0].Data))
+}
+
+// The node has committed the entries 1 to 3 of term 1. An append may contradict them in its own entries, or just
+// in the term of the entry before those.
+func TestAnAppendThatContradictsACommittedEntryStopsTheNode(t *testing.T) {
+	for _, m := range []pb.Message{{Index: 2, LogTerm: 2}, {Index: 1, LogTerm: 1, Entries: ents(2, 1, 2)}} {
+		storage := storageOf(1, 1, []uint64{1, 2}, ents(2, 1, 1))
+		require.NoError(t, storage.SetHardState(pb.HardState{Term: 2, Commit: 3}))
+		node := newTestRawNode(t, testConfig(storage))
+		m.Type, m.From, m.To, m.Term = pb.MsgApp, 2, 1, 2
+		require.Panics(t, func() { _ = node.Step(m) }, DescribeMessage(m))
+	}
+}

@@ -246,5 +246,8 @@ func TestSegmentNames(t *testing.T) {
 	require.True(t, Exist(dir))
 	_, err = peek(dir)
 	require.NoError(t, err, "a file with another name is ignored")
+	names, err := readWalNames(quiet, fileutil.OS, dir)
+	require.NoError(t, err)
+	require.NotContains(t, names[1:], segmentName{}, "and is not taken for the first segment")
 	require.False(t, Exist(t.TempDir()))
 }

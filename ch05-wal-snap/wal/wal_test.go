@@ -503,3 +503,16 @@ func TestSaveRefusesWhatReadAllWouldRefuse(t *testing.T) {
 	require.Equal(t, raftpb.HardState{Term: 2}, state)
 	require.Empty(t, entries)
 }
+
+// A segment's head is synced before the segment gets its name, so no crash can tear it. Repair must not cut a
+// log off there.
+func TestAnIncompleteHeadIsNotTorn(t *testing.T) {
+	dir := smallLog(t, 1)
+	metadata := locate(t, dir)[1]
+	require.NoError(t, os.Truncate(metadata.File, metadata.Offset+lengthFieldBytes+1))
+
+	_, err := reopen(dir)
+	require.ErrorAs(t, err, new(*DamageError))
+	require.NotErrorIs(t, err, ErrTorn)
+	require.False(t, Repair(quiet, dir))
+}

@@ -335,3 +335,12 @@ func firstDisagreement(t *testing.T, quiet, serving *member) int {
 	}
 	return -1
 }
+
+// A lease can be revoked while its checkpoint is on its way. That must not affect the rest of the batch.
+func TestACheckpointForARevokedLeaseIsSkipped(t *testing.T) {
+	m := newMember(t)
+	require.NoError(t, m.apply(&pb.InternalRaftRequest{LeaseGrant: &pb.LeaseGrantRequest{ID: 2, TTL: 600}}).Err)
+	batch := []*pb.LeaseCheckpoint{{ID: 1, Remaining_TTL: 10}, {ID: 2, Remaining_TTL: 20}, {ID: 2, Remaining_TTL: 30}}
+	require.NoError(t, m.apply(&pb.InternalRaftRequest{LeaseCheckpoint: &pb.LeaseCheckpointRequest{Checkpoints: batch}}).Err)
+	require.EqualValues(t, 30, m.lessor.Lookup(2).RemainingTTL)
+}

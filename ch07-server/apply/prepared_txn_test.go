@@ -1,6 +1,7 @@
 package apply
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -30,8 +31,14 @@ func TestAPreparedTransactionHasTheSameResponse(t *testing.T) {
 	} {
 		// The failure branch never runs, so its read of a future revision must not cause an error.
 		r := &pb.TxnRequest{Success: ops, Failure: []*pb.RequestOp{opRev("k", 1000)}}
+		original := r.CloneVT()
 		s, err := PrepareTxn(prepared.kv, prepared.lessor, r)
 		require.NoError(t, err)
+		require.True(t, original.EqualVT(r), "the caller's request must not change")
+		for _, op := range slices.Concat(s.Proposal.Success, s.Proposal.Failure) {
+			require.Zero(t, op.GetRequestRange().GetRevision(), "a compaction must not be able to fail the proposal")
+		}
+
 		got := prepared.txn(s.Proposal)
 		require.NoError(t, got.Err)
 		require.True(t, s.Complete(got.Resp.(*pb.TxnResponse)))

@@ -338,3 +338,11 @@ func TestTheApplyQueueReleasesASupersededSnapshot(t *testing.T) {
 	require.NoFileExists(t, filepath.Join(dir, snap.DBFileName(10)))
 	require.FileExists(t, filepath.Join(dir, snap.DBFileName(20)), "the snapshot in the queue stays locked")
 }
+
+// A Raft node that has stopped reports a configuration without voters. No member could start from a snapshot
+// with that configuration, so the apply loop must not adopt it.
+func TestAMembershipChangeIsNotReportedAfterRaftHasStopped(t *testing.T) {
+	s := started(t, config(t.TempDir()))
+	s.Stop()
+	require.ErrorIs(t, s.reportConfChange(raftpb.ConfChange{}), ErrStopped)
+}

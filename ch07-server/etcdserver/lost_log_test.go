@@ -23,6 +23,7 @@ import (
 	"insideetcd/ch03-etcdraft/raftpb"
 	"insideetcd/ch04-rafthttp/rafthttp"
 	"insideetcd/ch04-rafthttp/transport"
+	"insideetcd/ch07-server/api/peerhttp"
 	"insideetcd/ch07-server/auth"
 	"insideetcd/ch07-server/membership"
 )
@@ -436,4 +437,33 @@ func TestTheServerWarnsOfAnOpenPeerPort(t *testing.T) {
 		require.Equal(t, name == "open",
 			strings.Contains(logged.String(), "authentication does not protect the peer port"), name)
 	}
+}
+
+func TestThePeerPortWarningComesWithAuthEnableAndWithEveryStart(t *testing.T) {
+	var logged bytes.Buffer
+	cfg := withAuth(config(t.TempDir()))
+	cfg.Logger = slog.New(slog.NewTextHandler(&logged, nil))
+	s := started(t, cfg)
+	_, err := s.UserAdd(t.Context(), &pb.AuthUserAddRequest{Name: "root"})
+	require.NoError(t, err)
+	_, err = s.UserGrantRole(t.Context(), &pb.AuthUserGrantRoleRequest{User: "root", Role: "root"})
+	require.NoError(t, err)
+	_, err = s.AuthEnable(t.Context(), &pb.AuthEnableRequest{})
+	require.NoError(t, err)
+	s.Stop()
+
+	started(t, cfg).Stop()
+	require.Equal(t, 2, strings.Count(logged.String(), "authentication does not protect the peer port"))
+}
+
+// Member 3 hears from member 2, but knows only the URL of member 1. It has to learn the sender's URL from
+// member 1, and ask there too.
+func TestASenderWithAnUnknownURLIsAsked(t *testing.T) {
+	sender := &membership.Member{ID: 2}
+	members := []*membership.Member{sender, {ID: 3}}
+	known := []string{peerServer(t, "7", members, "3.4.23", "3.4.0")}
+	sender.PeerURLs = []string{peerServer(t, "7", members, "3.4.23", "3.4.0")}
+
+	check := newLostLogCheck(joinConfig(), 3, 7, peerhttp.Origin{}, func() []string { return known }, nil)
+	require.NoError(t, check.admit(t.Context(), 2))
 }

@@ -83,6 +83,7 @@ func TestASuccessorDoesNotWaitForItself(t *testing.T) {
 	require.NoError(t, successor.Campaign(ctx, "successor"))
 	require.Equal(t, concurrency.ErrElectionNotLeader, leader.Proclaim(ctx, "leader"))
 	require.Empty(t, leader.Key())
+	require.Zero(t, leader.Rev())
 }
 
 // A leader loses its key without noticing, campaigns again, and gives up. It must not keep reporting the old key.

@@ -99,3 +99,21 @@ func TestALateDeleteDoesNotReleaseTheLock(t *testing.T) {
 	require.NoError(t, again(soon(t)))
 	require.Equal(t, concurrency.ErrLocked, a.TryLock(soon(t)), "P1: the late request has released the lock")
 }
+
+// The first request of a campaign takes effect, but its response is lost. The request is sent again.
+func TestACampaignSurvivesALostResponse(t *testing.T) {
+	s := newServer(t)
+	loseResponse := network(func(ctx context.Context, _ any, send func(context.Context) error) error {
+		s.network.Store(nil)
+		_ = send(ctx)
+		return status.Error(codes.Unavailable, "etcdserver: request timed out")
+	})
+
+	for _, e := range []*concurrency.Election{
+		concurrency.NewElection(s.session(), "new"),
+		concurrency.ResumeElection(s.session(), "resumed/", "resumed/1", 1),
+	} {
+		s.network.Store(&loseResponse)
+		require.NoError(t, e.Campaign(soon(t), "v"))
+	}
+}
