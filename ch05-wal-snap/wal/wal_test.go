@@ -130,6 +130,7 @@ func TestALogIsReadOnceAndBeforeWriting(t *testing.T) {
 	require.ErrorIs(t, err, ErrDecoderNotFound, "a log that was just created cannot be read")
 	require.NoError(t, w.Close())
 	require.ErrorIs(t, w.Save(state(1, 1, 1), nil), ErrClosed)
+	require.ErrorIs(t, w.Prepare(), ErrClosed)
 	require.NoError(t, w.Close(), "closing twice should succeed")
 
 	w, err = plain.Open(w.dir, walpb.Snapshot{})

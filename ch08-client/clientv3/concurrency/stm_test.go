@@ -130,3 +130,13 @@ func TestIsolation(t *testing.T) {
 		require.Equal(t, row.seen, seen, "%s: what the second read sees", name)
 	}
 }
+
+func TestPrefetchedKeysNeedNoRequestsOfTheirOwn(t *testing.T) {
+	s := newServer(t)
+	_, err := concurrency.NewSTM(s.client(), func(stm concurrency.STM) error {
+		stm.Put("all", stm.Get("a")+stm.Get("b")+stm.Get("c"))
+		return nil
+	}, concurrency.WithPrefetch("a", "b", "c"))
+	require.NoError(t, err)
+	require.EqualValues(t, 2, s.requests.Load(), "one request to fetch, and one to commit")
+}
