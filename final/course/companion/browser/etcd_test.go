@@ -71,7 +71,13 @@ func TestTheListOfFunctionsOpensTheirCode(t *testing.T) {
 	b.resize(1280, 720)
 	b.open(raftNodeWalk)
 	b.click(`.walk > header [href="#functions"]`)
-	b.click("#functions ol > li:last-child > a")
+
+	// The browser reports this scrolling only after the click, and the page must then keep the clicked function.
+	eval[any](b, `new Promise(requestAnimationFrame).then(() => {
+		const link = $("#functions ol > li:last-child > a");
+		link.scrollIntoView({block: "nearest"});
+		link.click();
+	})`)
 	b.waitFor(`$("#functions ol > li:last-child > a").hash === "#L" + $("div.pointed").dataset.n`)
 	b.waitFor(`(box => box.top > 80 && box.bottom < innerHeight)($(".summary:has(+ .pointed)").getBoundingClientRect())`)
 	assert.Equal(t, "hidden", eval[string](b, `getComputedStyle($("#pane")).visibility`))

@@ -21,7 +21,11 @@ const wide = matchMedia("(min-width: 1100px)");
 
 let currentSection;
 let announced = {};
-let ignoreNextScroll = false;
+
+// The browser reports scrolling only in the next frame. handledPosition keeps such a late report
+// from undoing what the reader has chosen in the meantime, with a jump or a click.
+let handledPosition;
+const scrollPosition = () => article.scrollTop + scrollY;
 
 const topOf = element => element.getBoundingClientRect().top;
 
@@ -92,10 +96,8 @@ const firstParagraphOf = section => topOf($(":scope > :not(h2)", section));
 // of the way down the visible text. When the page is scrolled to the top, the line is at the first
 // paragraph instead, and moves down to its normal place as the reader scrolls.
 function handleScroll() {
-  if (ignoreNextScroll) {
-    ignoreNextScroll = false;
-    return;
-  }
+  if (scrollPosition() === handledPosition) return;
+  handledPosition = scrollPosition();
 
   const scroller = wide.matches ? article : document.documentElement;
   const { scrollTop, clientHeight, scrollHeight } = scroller;
@@ -138,9 +140,8 @@ function jumpTo(section) {
 
   // Ignore the scroll event that the jump causes. Otherwise a section that is too short to reach
   // the reading line would be left immediately.
-  const before = article.scrollTop + scrollY;
   section.scrollIntoView();
-  ignoreNextScroll = article.scrollTop + scrollY !== before;
+  handledPosition = scrollPosition();
 
   enter(section);
   announceCue(firstParagraphOf(section));
@@ -153,7 +154,12 @@ main.onclick = event => {
   event.preventDefault();
   jumpTo(section);
 };
-main.addEventListener("visit", event => enter(event.target)); // See etcd.js.
+
+// etcd.js sends this event when the reader clicks a link to a line of code.
+main.addEventListener("visit", event => {
+  enter(event.target);
+  handledPosition = scrollPosition();
+});
 addEventListener("hashchange", () => jumpTo(sectionAt(location.hash)));
 addEventListener("scroll", handleScroll);
 article.addEventListener("scroll", handleScroll);
