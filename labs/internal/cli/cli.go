@@ -6,7 +6,7 @@
 // course.go and gradebook.go, and those for lab authors in verify.go and bugs.go.
 //
 // The same commands serve "Build your own etcd", which the code calls the track. Those that work
-// differently in its workspaces are in own.go.
+// differently in its workspaces are in own.go and own_check.go (check, trace).
 package cli
 
 import (

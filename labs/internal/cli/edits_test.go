@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"fmt"
 	"go/ast"
 	"go/build"
 	"go/importer"
@@ -13,7 +12,6 @@ import (
 	"os/exec"
 	"path"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -24,7 +22,6 @@ import (
 	"insideetcd/final/course/overlay"
 	"insideetcd/final/course/planted"
 	"insideetcd/labs/internal/lab"
-	"insideetcd/labs/internal/verify"
 )
 
 // edits returns, by name, every edit that the labs make to the chapters' code. These are the planted bugs, the
@@ -64,46 +61,6 @@ func TestEveryEditStillAppliesToTheCode(t *testing.T) {
 	checker := newTypeChecker(t, root)
 	for name, o := range edited {
 		assert.NoError(t, checker.check(o), name)
-	}
-}
-
-// In the clone, proof 7 accepts a name that is left only as a local variable of a solution, such as a former parameter.
-// This test repeats the proof on the starter code, and includes the lab's rules and answers. It ignores exported names,
-// because a text may recommend a function of another package that only the solution calls.
-func TestTheTextsNameOnlyWhatStudentsCanSee(t *testing.T) {
-	testenv.Long(t)
-	missing := regexp.MustCompile(`the code has no ([a-z]\w*)`)
-	inOtherPackage := map[string]string{"3C": "autoLeave"}
-
-	l := newLearner(t)
-	l.starts("")
-	write(t, l.workspace, election, read(t, l.clone, election))
-	labs, err := lab.Load(l.clone)
-	require.NoError(t, err)
-	for _, one := range labs {
-		starter := overlay.New(l.clone)
-		require.NoError(t, one.Cut(starter))
-		for _, file := range starter.Paths() {
-			content, err := starter.Read(file)
-			require.NoError(t, err)
-			write(t, l.workspace, file, content)
-		}
-
-		_, section, _ := strings.Cut(string(read(t, l.clone, "labs/ANSWERS.md")), "\n## ["+one.ID)
-		section, _, _ = strings.Cut(section, "\n## ")
-		one.Readme.EN += section + string(read(t, l.clone, one.Folder+"/rules.go"))
-		v := verify.Verifier{Root: l.workspace, Lab: one, Only: 7}
-		require.NoError(t, v.Run(t.Context(), func(p verify.Proof) {
-			for _, m := range missing.FindAllStringSubmatch(fmt.Sprint(p.Err), -1) {
-				if m[1] != inOtherPackage[one.ID] {
-					t.Errorf("lab %s mentions a name, but its starter code does not declare %s", one.ID, m[1])
-				}
-			}
-		}))
-
-		for _, file := range starter.Paths() {
-			write(t, l.workspace, file, read(t, l.clone, file))
-		}
 	}
 }
 

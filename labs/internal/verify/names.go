@@ -10,12 +10,12 @@ import (
 	"io/fs"
 	"os"
 	"path"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 
 	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/final/course/overlay"
 	"insideetcd/labs/internal/texts"
 )
 
@@ -112,18 +112,50 @@ func (v Verifier) unknown(known map[string]bool, text string) (wrong []string) {
 			wrong = append(wrong, "there is no command "+m[1])
 		}
 	}
-	for _, m := range quoted.FindAllStringSubmatch(text, -1) {
-		for _, name := range identifier.FindAllString(m[1], -1) {
-			if !known[name] && !notGo.MatchString(m[1]) {
-				wrong = append(wrong, "the code has no "+name)
-			}
+	for _, name := range quotedNames(text) {
+		if !known[name] {
+			wrong = append(wrong, "the code has no "+name)
 		}
 	}
 	return wrong
 }
 
-// identifiers returns the set of all identifiers that appear in the lab's packages.
+// quotedNames returns the identifiers in the Go code that text has in backquotes.
+func quotedNames(text string) (names []string) {
+	for _, m := range quoted.FindAllStringSubmatch(text, -1) {
+		if !notGo.MatchString(m[1]) {
+			names = append(names, identifier.FindAllString(m[1], -1)...)
+		}
+	}
+	return names
+}
+
+// identifiers returns the set of identifiers that the lab's texts may mention. These are the ones that a student
+// can see in the starter code. It also includes the exported names that only a solution uses, because a text may
+// recommend a function of another package.
 func (v Verifier) identifiers() (map[string]bool, error) {
+	starter := overlay.New(v.Root)
+	if err := v.Lab.Cut(starter); err != nil {
+		return nil, err
+	}
+	names, err := v.identifiersIn(starter)
+	if err != nil {
+		return nil, err
+	}
+
+	inSolution, err := v.identifiersIn(overlay.New(v.Root))
+	if err != nil {
+		return nil, err
+	}
+	for name := range inSolution {
+		names[name] = names[name] || token.IsExported(name)
+	}
+	return names, nil
+}
+
+// identifiersIn returns the set of all identifiers that appear in the lab's packages, in one version of the code.
+// Students do not get the alternative solutions, so only the exported names in those count.
+func (v Verifier) identifiersIn(code *overlay.Overlay) (map[string]bool, error) {
 	names := map[string]bool{}
 	for _, p := range v.packages() {
 		files, err := fs.Glob(os.DirFS(v.Root), path.Join(p, "*.go"))
@@ -131,13 +163,18 @@ func (v Verifier) identifiers() (map[string]bool, error) {
 			return nil, err
 		}
 		for _, file := range files {
-			file = filepath.Join(v.Root, file)
-			tree, err := parser.ParseFile(token.NewFileSet(), file, nil, parser.SkipObjectResolution)
+			source, err := code.Read(file)
+			if err != nil {
+				return nil, err
+			}
+			tree, err := parser.ParseFile(token.NewFileSet(), file, source, parser.SkipObjectResolution)
 			if err != nil {
 				return nil, fmt.Errorf("verify: %w", err)
 			}
+
+			isAlternative := strings.HasPrefix(path.Base(file), "alt_")
 			for n := range ast.Preorder(tree) {
-				if id, ok := n.(*ast.Ident); ok {
+				if id, ok := n.(*ast.Ident); ok && (id.IsExported() || !isAlternative) {
 					names[id.Name] = true
 				}
 			}

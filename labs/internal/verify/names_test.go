@@ -1,11 +1,17 @@
 package verify
 
 import (
+	"go/token"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
 	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/ch01-intro/support/testenv"
+	"insideetcd/labs/internal/lab"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
@@ -30,4 +36,28 @@ func TestTheCheckOfNamesCanFail(t *testing.T) {
 	require.Empty(t, v.unknown(known, "`r.arena`, `labs/main.go`, `go run ./labs check`"))
 	require.Equal(t, []string{"there is no ch05-wal-snap/gone.go", "there is no command solve", "the code has no pool"},
 		v.unknown(known, "`r.pool`, `ch05-wal-snap/gone.go`, `go run ./labs solve`"))
+}
+
+// A lab's handout, rules and answers must not mention a name that is left only in a solution, such as a former
+// parameter. The test ignores exported names, because the answers also discuss other packages and etcd.
+func TestTheTextsNameOnlyWhatStudentsCanSee(t *testing.T) {
+	testenv.Long(t)
+	const root = "../../.."
+	labs, err := lab.Load(root)
+	require.NoError(t, err)
+	allAnswers, err := os.ReadFile(filepath.Join(root, "labs/ANSWERS.md"))
+	require.NoError(t, err)
+
+	for _, l := range labs {
+		known, err := Verifier{Root: root, Lab: l}.identifiers()
+		require.NoError(t, err)
+		rules, err := os.ReadFile(filepath.Join(root, l.Folder, "rules.go"))
+		require.NoError(t, err)
+		_, answers, _ := strings.Cut(string(allAnswers), "\n## ["+l.ID)
+		answers, _, _ = strings.Cut(answers, "\n## ")
+
+		for _, name := range quotedNames(l.Readme.EN + answers + string(rules)) {
+			assert.True(t, known[name] || token.IsExported(name), "the starter code of lab %s has no %s", l.ID, name)
+		}
+	}
 }
