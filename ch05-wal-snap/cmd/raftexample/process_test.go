@@ -345,8 +345,8 @@ func TestTheCommandsInThePackageCommentWorkInOrder(t *testing.T) {
 		words := strings.Fields(strings.ReplaceAll(line, `"`, ""))
 		switch {
 		case strings.HasPrefix(line, "//\tgo run "):
-			args := append(words[4:], "-tick=10ms")
-			members.Go(func() { assert.NoError(t, run(t.Context(), args, io.Discard, io.Discard), line) })
+			// With a shorter -tick, a busy machine would queue heartbeats faster than it can post them.
+			members.Go(func() { assert.NoError(t, run(t.Context(), words[4:], io.Discard, io.Discard), line) })
 		case strings.HasPrefix(line, "//\tcurl "):
 			printed = append(printed, curl(t, words[4:]))
 		}
@@ -372,7 +372,7 @@ func curl(t *testing.T, args []string) string {
 		defer response.Body.Close()
 		printed, err = io.ReadAll(response.Body)
 		require.NoError(t, err)
-		require.Less(t, response.StatusCode, 300, "%s", printed)
+		require.Less(t, response.StatusCode, 300, "%s %s: %s", method, request.URL, printed)
 	}, time.Minute, 10*time.Millisecond)
 	return string(printed)
 }
