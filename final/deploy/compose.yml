@@ -25,7 +25,7 @@ x-member: &member
     ETCD_AUTO_COMPACTION_RETENTION: 1h
     ETCD_PRE_VOTE: "true"
     ETCD_EXPERIMENTAL_INITIAL_CORRUPT_CHECK: "true"
-    ETCD_EXPERIMENTAL_CORRUPT_CHECK_TIME: 10m
+    ETCD_EXPERIMENTAL_CORRUPT_CHECK_TIME: 4h
   healthcheck:
     test: [CMD, etcdctl, endpoint, health] # not CMD-SHELL: the image has no shell
     interval: 10s

@@ -12,7 +12,7 @@ import (
 
 func TestAllLanguagesHaveTheSameCommands(t *testing.T) {
 	const block = "(?ms)^(```.*?^```)"
-	for _, name := range []string{"RUNBOOK", "KUBERNETES"} {
+	for _, name := range []string{"README", "RUNBOOK", "KUBERNETES"} {
 		for _, translation := range []string{name + ".zh-TW.md", name + ".zh-CN.md"} {
 			assert.Equal(t, findIn(t, name+".md", block), findIn(t, translation, block), translation)
 		}
@@ -47,7 +47,7 @@ func TestEveryConfigurationTurnsOnPreVote(t *testing.T) {
 
 func TestEveryAlertIsExplainedAndTested(t *testing.T) {
 	for _, name := range []string{"RUNBOOK.md", "RUNBOOK.zh-TW.md"} {
-		assert.ElementsMatch(t, alertNames(t), findIn(t, name, `(?m)^\| (Etcd\w+)`), name)
+		assert.ElementsMatch(t, alertNames(t), findIn(t, name, `\b(Etcd[A-Z]\w+)`), name)
 	}
 	assert.Subset(t, findIn(t, "alerts_test.yml", `alertname="(\w+)"`), alertNames(t))
 }

@@ -9,7 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -23,15 +22,18 @@ const ownMachine = 0
 
 var allHosts = []int{1, 2, 3}
 
-// A runbook runs the command blocks of RUNBOOK.md on simulated hosts.
+// A runbook runs the command blocks of README.md and RUNBOOK.md on simulated hosts.
 type runbook struct {
-	page
+	pages
 	server server
 	hosts  string // a folder with a link to /proc/PID for each address
+
+	acknowledged []string // the keys that write has written, and that no repair has lost
+	written      int      // the number of keys that write has ever written
 }
 
 func newRunbook(t *testing.T, s server) *runbook {
-	r := &runbook{newPage(t, "RUNBOOK.md"), s, t.TempDir()}
+	r := &runbook{pages: newPages(t, "README.md", "RUNBOOK.md"), server: s, hosts: t.TempDir()}
 	r.boot(ownMachine)
 	r.sh(ownMachine, "ip link add name switch up type bridge")
 	for _, n := range allHosts {
@@ -41,12 +43,8 @@ func newRunbook(t *testing.T, s server) *runbook {
 		r.sh(n, fmt.Sprintf("ip address add 10.0.0.%d/24 dev eth0 && ip link set eth0 up", n))
 	}
 
-	home := r.proc(ownMachine) + "/root/root/"
-	outputOf(t, "cp", "etcd.service", "etcd.yml", s.program(t, "etcdctl"), home)
-	outputOf(t, "cp", s.program(t, "etcd"), home+"etcd")
-	if s == etcd37 {
-		outputOf(t, "cp", s.program(t, "etcdutl"), home)
-	}
+	outputOf(t, "cp", "etcd.service", "etcd.yml", r.path(ownMachine, "/root"))
+	r.download(s)
 
 	t.Cleanup(func() {
 		for _, n := range allHosts {
@@ -61,6 +59,16 @@ func newRunbook(t *testing.T, s server) *runbook {
 
 func (r *runbook) proc(n int) string { return filepath.Join(r.hosts, fmt.Sprint("10.0.0.", n)) }
 
+// path returns the path at which the test finds a file of host n.
+func (r *runbook) path(n int, file string) string { return r.proc(n) + "/root" + file }
+
+// download puts a server's programs on the operator's own machine.
+func (r *runbook) download(s server) {
+	for _, name := range []string{"etcd", "etcdctl", "etcdutl"} {
+		outputOf(r.t, "cp", s.program(r.t, name), r.path(ownMachine, "/root/"+name))
+	}
+}
+
 func (r *runbook) boot(n int) {
 	host := testenv.Command(context.Background(),
 		"unshare", "--net", "--mount", "--pid", "--fork", "testdata/host/boot")
@@ -71,19 +79,19 @@ func (r *runbook) boot(n int) {
 	r.t.Cleanup(func() { _, _ = power.Close(), host.Wait() })
 	require.True(r.t, bufio.NewScanner(console).Scan(), "host %d has not booted", n)
 	require.NoError(r.t, os.Symlink(fmt.Sprint("/proc/", host.Process.Pid), r.proc(n)))
-	require.NoError(r.t, os.WriteFile(r.proc(n)+"/root/run/setup", []byte(r.block("shell")), 0o600))
+	require.NoError(r.t, os.WriteFile(r.path(n, "/run/variables"), []byte(r.block("variables")), 0o600))
 }
 
-// login returns the command that runs a script in a new shell of host n. If the host has a member, the shell first
-// runs the setup block.
+// login returns the command that runs a script in a new shell of host n, until a command fails. If the host has a
+// member, the shell first sets the runbook's variables. Like many operators, this one has exported an endpoint.
 func (r *runbook) login(n int, script string) []string {
-	if _, err := os.Stat(r.proc(n) + "/root/etc/etcd/etcd.yml"); err == nil {
-		script = ". /run/setup\n" + script
+	if _, err := os.Stat(r.path(n, "/etc/etcd/etcd.yml")); err == nil {
+		script = ". /run/variables\n" + script
 	}
 	ns := r.proc(n) + "/ns/"
 	return []string{"nsenter", "--net=" + ns + "net", "--mount=" + ns + "mnt", "--pid=" + ns + "pid_for_children",
-		"env", "-i", "HOSTS=" + r.hosts, "PATH=/run/bin:/usr/local/bin:/usr/sbin:/usr/bin",
-		"timeout", "2m", "bash", "-c", "cd /root\n" + script}
+		"env", "-i", "HOSTS=" + r.hosts, "PATH=/run/bin:/usr/local/bin:/usr/sbin:/usr/bin", "ETCDCTL_ENDPOINTS=:1",
+		"timeout", "2m", "bash", "-ec", "cd /root\n" + script}
 }
 
 // sh runs a script that must succeed, and returns its output.
@@ -106,20 +114,10 @@ func (r *runbook) do(name string, hosts ...int) {
 	}
 }
 
-// twice runs a block on each host, and two times on the first one, to check that it is safe to repeat.
-func (r *runbook) twice(name string, hosts ...int) {
+// with runs a block on host n after the given assignments, and returns its output.
+func (r *runbook) with(n int, variables, name string) string {
 	r.t.Helper()
-	r.do(name, hosts[0])
-	r.do(name, hosts...)
-}
-
-// refused checks that a block fails on each host, and that its output contains reason.
-func (r *runbook) refused(name, reason string, hosts ...int) {
-	r.t.Helper()
-	for _, n := range hosts {
-		r.fails(n, r.block(name), reason)
-		r.t.Logf("host %d: %s was refused: %s", n, name, reason)
-	}
+	return r.sh(n, variables+"\n"+r.block(name))
 }
 
 // fails checks that a script fails, and that its output contains reason.
@@ -128,18 +126,6 @@ func (r *runbook) fails(n int, script, reason string) {
 	out, log, err := runOnce(r.login(n, script))
 	require.Contains(r.t, out+log, reason)
 	require.Error(r.t, err, out+log)
-}
-
-// interrupt runs a block until it reaches the first command that begins with the given text. The block then gets the
-// signal that a broken ssh connection causes. The block is retried if it fails before it gets that far.
-func (r *runbook) interrupt(name string, n int, command string) {
-	r.t.Helper()
-	start, rest, found := strings.Cut(r.block(name), "  "+command)
-	require.True(r.t, found, "block %s has no command %s", name, command)
-
-	const hangUp = "  touch /run/interrupted; kill -HUP $BASHPID\n  "
-	r.await(n, start+hangUp+command+rest+"rm /run/interrupted")
-	r.t.Logf("host %d: %s was interrupted before %s", n, name, command)
 }
 
 // ctl runs etcdctl against the member of host n.

@@ -71,7 +71,7 @@ func (o *operator) differentData() {
 	o.do("upgrade")
 	o.await(`ID=$(ctl etcd-1 endpoint status | cut -d, -f2)
 		ctl etcd-1 --endpoints $ALL move-leader $ID && ctl etcd-1 endpoint status | grep ', true, false,'`)
-	o.await(damage(o.database("etcd-1")) + "; ctl etcd-0 alarm list | grep CORRUPT")
+	o.await(damage(o.database("etcd-1"), firstValue) + "; ctl etcd-0 alarm list | grep CORRUPT")
 
 	// No pod is ready now, so the Service has no endpoints. Each pod's etcdctl still reaches its own member.
 	o.sh("k wait --for=condition=Ready=false pod/etcd-{0,1,2}")
@@ -94,7 +94,7 @@ func (o *operator) differentData() {
 	o.sh("mv shipped.yml kubernetes.yml")
 	o.do("upgrade")
 	o.switchOff("etcd-2")
-	o.sh(damage(o.database("etcd-2")))
+	o.sh(damage(o.database("etcd-2"), firstValue))
 	clear(o.off)
 	o.await("k logs etcd-2 --tail=5 | grep 'found data inconsistency with peers'")
 	o.replace("etcd-2")
@@ -222,7 +222,7 @@ func (o *operator) database(name string) string {
 // while they run.
 type operator struct {
 	*kubelet
-	page
+	pages
 	t          *testing.T
 	folder     string
 	shellImage string
@@ -233,7 +233,7 @@ func newOperator(t *testing.T) *operator {
 	p := newPodman(t)
 	o := &operator{
 		kubelet:    newKubelet(p, startControlPlane(t, filepath.Join(p.programs, "etcd"))),
-		page:       newPage(t, "KUBERNETES.md"),
+		pages:      newPages(t, "KUBERNETES.md"),
 		t:          t,
 		folder:     t.TempDir(),
 		shellImage: findIn(t, "kubernetes-shell.yml", `image: (\S+)`)[0],

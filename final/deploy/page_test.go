@@ -3,34 +3,41 @@
 package deploy
 
 import (
+	"cmp"
 	"fmt"
-	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 )
 
-// page hands out the command blocks of a runbook, and remembers which ones a test has asked for.
-type page struct {
-	t    *testing.T
-	file string
-	used map[string]bool
+// pages hands out the command blocks of some documents, and remembers which ones a test has asked for.
+type pages struct {
+	t      *testing.T
+	blocks map[string]string // the commands after the line ```sh NAME, by name
+	unused map[string]bool
 }
 
-func newPage(t *testing.T, file string) page { return page{t, file, map[string]bool{}} }
-
-// block returns the commands after the line ```sh NAME.
-func (p page) block(name string) string {
-	p.used[name] = true
-	return findIn(p.t, p.file, "(?ms)^```sh "+regexp.QuoteMeta(name)+"\n(.*?)^```")[0]
-}
-
-func (p page) requireAllUsed() {
-	for _, name := range findIn(p.t, p.file, "(?m)^```(.+)") {
-		require.True(p.t, p.used[strings.TrimPrefix(name, "sh ")], "block %q was never run", name)
+// newPages reads the documents. A block may appear more than once, but then always with the same commands.
+func newPages(t *testing.T, files ...string) pages {
+	p := pages{t, map[string]string{}, map[string]bool{}}
+	for _, file := range files {
+		for _, block := range findIn(t, file, "(?ms)^```(.*?)^```") {
+			name, commands, _ := strings.Cut(strings.TrimPrefix(block, "sh "), "\n")
+			require.Equal(t, cmp.Or(p.blocks[name], commands), commands, "two blocks have the name %s", name)
+			p.blocks[name], p.unused[name] = commands, true
+		}
 	}
+	return p
 }
+
+func (p pages) block(name string) string {
+	require.NotEmpty(p.t, p.blocks[name], "there is no block %s", name)
+	delete(p.unused, name)
+	return p.blocks[name]
+}
+
+func (p pages) requireAllUsed() { require.Empty(p.t, p.unused, "these blocks were never run") }
 
 // The key "first" has firstValue, until damage changes it in one member's database.
 const (
@@ -38,12 +45,12 @@ const (
 	damagedValue = "XXXX-be-kept"
 )
 
-// damage returns a script that overwrites firstValue in a database file. It writes in place, so a member
-// that is running sees the change too.
-func damage(database string) string {
+// damage returns a script that overwrites the start of a value in a database file with XXXX. It writes in place, so
+// a member that is running sees the change too.
+func damage(database, value string) string {
 	return fmt.Sprintf(`for offset in $(grep -abo %s %s | cut -d: -f1); do
-		printf %s | dd of=%[2]s bs=1 seek=$offset conv=notrunc status=none
-	done`, firstValue, database, damagedValue)
+		printf XXXX | dd of=%[2]s bs=1 seek=$offset conv=notrunc status=none
+	done`, value, database)
 }
 
 // printRevision is a filter that extracts the revision from the output of "etcdctl -w fields".

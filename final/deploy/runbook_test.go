@@ -3,44 +3,54 @@
 package deploy
 
 import (
+	"encoding/binary"
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	bolt "go.etcd.io/bbolt"
 )
 
-// TestTheRunbook takes one cluster of each server through all sections of RUNBOOK.md, with authentication on. After
-// each section, all members must be healthy and have the key that was written first. The sections after
-// "install" can also be selected with the flag -run.
+// TestTheRunbook installs one cluster of each server, with authentication on, and takes it through a series of
+// incidents. After each repair, the cluster must be healthy, and must have lost no more than the unavoidable writes.
+// The incidents after "install" can also be selected with the flag -run.
 func TestTheRunbook(t *testing.T) {
 	forEachServer(t, func(t *testing.T, s server) {
 		r := newRunbook(t, s)
-
-		// The data is damaged only after a restore. A new member then copies the leader's database, including any
-		// damage, instead of replaying the log from the start.
-		sections := []struct {
+		incidents := []struct {
 			name string
 			run  func()
+			lost int // the number of acknowledged writes that are missing afterward
 		}{
-			{"install", r.install},
-			{"lostDisk", r.lostDisk},
-			{"lostMajority", r.lostMajority},
-			{"restore", r.restore},
-			{"damagedWhileStopped", r.damagedWhileStopped},
-			{"damagedLeader", r.damagedLeader},
-			{"healthyMemberExits", r.healthyMemberExits},
-			{"deletedKeys", r.deletedKeys},
-			{"fullDatabase", r.fullDatabase},
-			{"renew", r.renew},
-			{"upgrade", r.upgrade},
-			{"toEtcdAndBack", r.toEtcdAndBack},
+			{"install", r.install, 0},
+			{"lostDisk", r.lostDisk, 0},
+			{"movedDirectory", r.movedDirectory, 0},
+			{"scratchMember", r.scratchMember, 0},
+			{"rebuiltWhileCutOff", r.rebuiltWhileCutOff, 0},
+			{"wrongChoiceAfterASplit", r.wrongChoiceAfterASplit, 40},
+			{"lostMajority", r.lostMajority, 0},
+			{"allDisksLost", r.allDisksLost, 20},
+			{"damagedLeader", r.damagedLeader, 0},
+			{"damageHasSpread", r.damageHasSpread, 0},
+			{"threeHashes", r.threeHashes, 0},
+			{"healthyMemberExits", r.healthyMemberExits, 0},
+			{"skippedWrites", r.skippedWrites, 0},
+			{"lostDiskAndDamage", r.lostDiskAndDamage, 0},
+			{"deletedKeys", r.deletedKeys, 0},
+			{"fullDatabase", r.fullDatabase, 0},
+			{"renew", r.renew, 0},
+			{"upgrade", r.upgrade, 0},
 		}
 		passed := 0
-		for _, section := range sections {
-			ok := t.Run(section.name, func(t *testing.T) {
+		for _, incident := range incidents {
+			ok := t.Run(incident.name, func(t *testing.T) {
 				r.t = t
-				section.run()
-				r.requireHealthy()
+				incident.run()
+				r.requireRepaired(incident.lost)
+				for _, n := range allHosts {
+					r.sh(n, "rm -rf /var/backups/etcd/*") // the hosts keep their files in memory
+				}
 				passed++
 			})
 			r.t = t
@@ -48,50 +58,34 @@ func TestTheRunbook(t *testing.T) {
 				return
 			}
 		}
-		if passed == len(sections) { // The flag -run may have left out some sections.
+		if passed == len(incidents) { // The flag -run may have left out some incidents.
 			r.requireAllUsed()
 		}
 	})
 }
 
-func (r *runbook) requireHealthy() {
-	r.await(1, r.block("health"))
-	for _, n := range allHosts {
-		require.Equal(r.t, firstValue, r.ctl(n, "get first --print-value-only"))
-		r.sh(n, "rm -rf $DATA/member.old*") // the hosts keep their files in memory
-	}
-}
-
 func (r *runbook) install() {
 	r.do("ca", ownMachine)
-	r.refused("ca", "already has a CA", ownMachine)
-	r.twice("send", ownMachine)
-	r.refused("install", "member.yml", ownMachine)
-	r.interrupt("install", 1, "install -D")
+	key := r.sh(ownMachine, "cksum ca.key")
+	r.do("ca", ownMachine)
+	require.Equal(r.t, key, r.sh(ownMachine, "cksum ca.key"), "an existing CA is kept")
+
+	r.do("send", ownMachine)
 	r.do("install", allHosts...)
-	r.refused("install", "already has a member", 1)
-	r.refused("ca", "already has a CA", 1)
-	r.refused("send", "etcd.yml", 1)
-	r.sh(2, "configure data-dir /srv/etcd") // a separate disk, which the unit does not mention
+	r.do("variables", allHosts...)
 	r.renewAll()
 
 	// The shipped settings alone do not create a cluster.
 	r.fails(1, "systemctl restart etcd", r.logs("cannot join the cluster", "cannot fetch cluster info"))
-	r.interrupt("bootstrap", 1, "systemctl enable")
-	require.Equal(r.t, "existing", r.sh(1, "setting initial-cluster-state"))
 	r.do("bootstrap", allHosts...)
-	r.refused("bootstrap", "already exists", 1)
-	r.twice("start", allHosts...)
+	r.await(1, r.block("health"))
+	r.do("existing", allHosts...)
 
-	r.await(1, "etcdctl --endpoints $ME put first "+firstValue)
-
-	// bbolt may read a very small bucket from a copy in memory, which would hide the damage that later sections do.
-	r.ctl(1, "put padding $(printf %02000d 0)")
+	r.write(1, 100)
 	for _, command := range []string{"user add root --no-password", "user grant-role root root", "auth enable"} {
 		r.ctl(1, command)
 	}
-	r.await(1, r.block("health"))
-	require.Regexp(r.t, `(?s)1:2379 .*2:2379 .*3:2379 .*notAfter=`, r.sh(2, r.block("look")))
+	require.Regexp(r.t, `(?s)1:2379 .*2:2379 .*3:2379 .*state: existing.*\.wal`, r.await(2, r.block("look")))
 }
 
 // logs returns the message that the server under test logs.
@@ -102,365 +96,384 @@ func (r *runbook) logs(ourMessage, etcdsMessage string) string {
 	return etcdsMessage
 }
 
+func (r *runbook) loseDisk(n int) { r.sh(n, r.block("stop")+"rm -r $DATA") }
+
 func (r *runbook) lostDisk() {
 	// After a change of leader, etcd no longer knows how much of the log the wiped member had, and lets it rejoin.
 	r.lead(1)
 	r.loseDisk(3)
 	r.lead(2)
-	r.refused("start", "has no data", 3)
+	r.fails(3, r.block("start"), "No such file")
 	if r.server == ours {
 		r.fails(3, "systemctl restart etcd", "has already been bootstrapped")
 	} else {
 		r.sh(3, "systemctl restart etcd")
-		r.await(3, "serving $ME")
+		r.await(3, "etcdctl --endpoints $ME get any")
 		r.loseDisk(3)
 	}
 
-	r.refused("replace", "this member works", 1)
-	r.refused("alone", "runs", 1, 3)
-	for _, name := range []string{"quota", "upgrade", "to-3.4", "from-3.4"} {
-		r.refused(name, "cannot read from", 1)
-		r.refused(name, "has no data", 3)
-	}
-	r.do("backup", 1) // A backup does not need all members.
+	// A command that names a dead member fails soon. Skipping the removal does not start the member.
+	r.fails(3, r.block("snapshot"), "Failed to get the status")
+	r.fails(3, r.block("add"), "Error")
+	r.sh(3, "! ss -ltn | grep :2380")
 
-	for _, command := range []string{"make_data_dir", "configure initial-cluster", "echo"} {
-		r.interrupt("replace", 3, command)
-	}
-	r.replace(3) // The member is a learner by now, and is replaced once more.
-	r.refused("replace", "this member works", 3)
-	r.refused("promote", "can only promote a learner", 3, 1)
-}
-
-func (r *runbook) lostMajority() {
-	revision := r.sh(2, "revision $ME")
-	r.loseDisk(1)
-	r.loseDisk(3)
-	r.refused("replace", "Error", 2)
-	r.refused("alone", "10.0.0.2 runs", 1)
-	r.refused("inspect", "10.0.0.2 runs", 2)
-
-	// Once the survivor has been restarted, etcd no longer reports its status, but its files can be inspected.
-	r.twice("stop", 2)
-	if r.server != ours {
-		r.do("start", 2)
-		r.await(2, "! stopped $ME")
-		r.fails(2, "etcdctl --endpoints $ME endpoint status", "deadline exceeded")
-		r.do("stop", 2)
-	}
-	checksum := r.sh(2, "cksum $DATA/member/snap/db")
-	require.Regexp(r.t, `\w [|│] +`+revision+" ", r.sh(2, r.block("inspect")))
-	require.Equal(r.t, checksum, r.sh(2, "cksum $DATA/member/snap/db"))
-
-	for _, n := range []int{1, 3} { // they must not start an empty cluster
-		r.fails(n, "systemctl restart etcd", r.logs("lost its data", "cannot fetch cluster info"))
-		r.refused("bootstrap", "already exists", n)
-	}
-	r.refused("alone", "has no data", 1)
-	r.interrupt("alone", 2, "serving")
-	require.Equal(r.t, "false", r.sh(2, "setting force-new-cluster"))
-	r.twice("alone", 2)
-	r.replace(1)
-	r.refused("alone", "10.0.0.1 runs", 2)
-	r.refused("replace", "this member works", 2)
+	// The other two can be compared while clients keep writing.
+	revisions, _ := r.hashes(3, "$OTHERS", "0")
+	r.write(1, 20)
+	_, hashes := r.hashes(3, "$OTHERS", revisions[0])
+	require.Equal(r.t, hashes[0], hashes[1])
 	r.replace(3)
-	r.sh(2, "systemctl restart etcd") // The restart must not make it a one-member cluster again.
 }
 
-// restore restores a backup, then one that was made after that restore, and then the first one again. Each
-// time, a watcher that continues from the last revision it has seen must learn that history is missing.
-func (r *runbook) restore() {
-	const keepBackup = "scp $(ls backup-*.db | tail -1) root@10.0.0.0:"
-	r.twice("backup", 1)
-	r.sh(1, keepBackup+"older.db")
-	r.restoreRefusals()
+// movedDirectory moves a member to a faster disk. A shell that still has the old variables shows both places, and
+// does not start the member.
+func (r *runbook) movedDirectory() {
+	r.do("stop", 2)
+	const move = "mv $DATA /srv/etcd; sed -i 's|^data-dir: .*|data-dir: /srv/etcd|' $CONFIG\n"
+	r.fails(2, move+"set +e\n"+r.block("look")+r.block("start"), "data-dir: /srv/etcd")
+	r.write(1, 20)
+	r.do("start", 2)
+}
 
-	for i, backup := range []string{"older.db", "newer.db", "older.db"} {
-		r.ctl(1, "put written since-the-backup")
-		r.do("backup", 1)
-		r.sh(1, keepBackup+"newer.db")
-		seen := r.ctl(1, "del first -w fields | "+printRevision)
+// scratchMember opens a copy of the leader next to the running cluster. The scratch member has the IDs of the cluster
+// and of a real member, and its log removes the other two. None of that may reach the real members.
+func (r *runbook) scratchMember() {
+	r.lead(1)
+	lease := r.ctl(1, "lease grant 10 | cut -d' ' -f2")
+	r.ctl(1, "put lock owner --lease "+lease)
+	saved := r.save(1, "copy")
+	r.do("start", 1)
+	r.await(1, r.block("health"))
+	members := r.ctl(2, "member list")
 
-		r.do("stop", allHosts...)
-		r.sh(ownMachine, "cp "+backup+" restore.db")
-		r.twice("send-backup", ownMachine)
-		if r.server == etcd34 && i == 0 {
-			r.refused("restore", "cannot raise the revision", 1)
-			for _, n := range allHosts {
-				r.sh(n, "echo CLIENTS=stopped >>/run/setup")
-			}
-		}
-		r.interrupt("restore", 1, []string{"chown", "mv", "rm"}[i])
-		r.do("restore", allHosts...)
-		r.refused("restore", "restore.revision", 1) // a revision is never used twice
-		r.do("start", allHosts...)
-		r.await(1, r.block("health"))
-		if r.server != etcd34 {
-			r.sh(1, "timeout 30 etcdctl --endpoints $ME watch first --rev "+seen+" |& grep compacted")
-		}
+	snapshot := r.open(1, "from-directory", saved)
+	r.sh(1, "etcdctl --endpoints $SCRATCH put only-in-scratch yes")
+	require.Equal(r.t, "127.0.0.1:12379", r.sh(1, `ss -Hltn | awk '$4 !~ /:23(79|80|81)$/ {print $4}'`))
+	r.write(1, 20)
+
+	// The lease expires in the scratch member, but its snapshot was taken before that.
+	r.await(1, `etcdctl --endpoints $SCRATCH get lock -w fields | grep '"Count" : 0'`)
+	require.Len(r.t, r.missingFrom(r.keys(1, "$SCRATCH")), 20)
+	r.do("close", 1)
+	_, keys := r.inspect(1, "from-snapshot", snapshot)
+	require.Contains(r.t, strings.Join(keys, "\n"), `"lock"`)
+
+	for _, n := range allHosts {
+		require.Equal(r.t, members, r.ctl(n, "member list"))
+		require.Empty(r.t, r.ctl(n, "get only-in-scratch"))
+		r.await(n, `etcdctl --endpoints $ME get lock -w fields | grep '"Count" : 0'`)
 	}
 }
 
-func (r *runbook) restoreRefusals() {
-	r.refused("send-backup", "restore.db", 1)
-	r.do("stop", 1)
-	r.refused("restore", "runs", 1, 2)
-	r.do("stop", allHosts...)
-	r.sh(ownMachine, "head -c -4096 older.db >restore.db")
-	r.do("send-backup", ownMachine)
-	r.fails(3, "CLIENTS=stopped\n"+r.block("restore"), "Error")
-	r.do("start", allHosts...)
-	r.await(1, r.block("health"))
+// cable sets the network link of host n to "up" or "down".
+func (r *runbook) cable(n int, state string) {
+	r.sh(ownMachine, fmt.Sprintf("ip link set port%d %s", n, state))
+}
+
+// rebuiltWhileCutOff plays an operator who reaches only host 3, takes the other two for dead, and starts a rebuild
+// despite the warning. When the network returns, the majority must keep running, with all its writes.
+func (r *runbook) rebuiltWhileCutOff() {
+	r.cable(3, "down")
+	r.write(1, 120)
+	snapshot, keys := r.inspect(3, "from-directory", r.save(3, "copy"))
+	require.Len(r.t, r.missingFrom(keys), 120)
+	r.with(3, "OTHERS= SNAPSHOT="+snapshot, "prepare")
+	r.restore(3)
+	r.do("start", 3)
+
+	r.cable(3, "up")
+	r.await(3, "grep -i -e 'cluster ID mismatch' -e 'another cluster' /run/etcd.log")
+	r.write(2, 20)
+	r.requireHashes(3, "$OTHERS", 1)
+	r.replace(3)
+}
+
+// wrongChoiceAfterASplit begins with a colleague who has forced host 3 into a cluster of its own. The operator then
+// chooses that copy, notices the mistake, and returns to a directory that the rebuild has set aside. What is lost in
+// the end are 20 writes of the smaller side, and 20 that came after the wrong choice.
+func (r *runbook) wrongChoiceAfterASplit() {
+	r.cable(3, "down")
+	r.write(1, 120)
+	r.sh(3, "echo 'force-new-cluster: true' >>$CONFIG; systemctl restart etcd")
+	r.write(3, 20)
+	r.cable(3, "up")
+	r.await(1, "! ss -ltn | grep :2380") // the member believes that it was removed, and exits
+
+	require.Contains(r.t, r.with(3, "set +e", "look"), "force-new-cluster: true")
+	r.sh(3, "sed -i /^force-new-cluster/d $CONFIG")
+	r.rebuild(3, r.save(3, "snapshot"))
+	require.Len(r.t, r.missingFrom(r.keys(1, "$ME")), 120)
+	r.write(1, 20)
+
+	snapshot, _ := r.inspect(1, "from-directory", r.sh(1, "ls -d *-old"))
+	r.rebuild(1, snapshot)
 }
 
 const database = "$DATA/member/snap/db"
 
-func (r *runbook) damagedWhileStopped() {
-	r.do("stop", 3)
-	r.sh(3, damage(database))
-	r.fails(3, "systemctl restart etcd", "found data inconsistency with peers")
-	r.requireHashes(1, 2, 1)
-	r.refused("start-unchecked", "the other two members agree", 3)
-	r.refused("replace", "this member works", 1)
-	r.replace(3)
-}
-
-// damagedLeader damages the leader of an idle cluster whose history has just been compacted. The alarm then names a
-// healthy member on 3.7, and no member on 3.4.
-func (r *runbook) damagedLeader() {
-	r.reconfigure("s/check-time: 600000000000/check-time: 2000000000/") // the test does not wait ten minutes
-	r.ctl(1, "put written before-the-compaction")
-	r.do("shrink", 1)
-	r.await(1, r.block("health"))
-	leader, follower, other := r.roles()
-	r.damageWhileRunning(leader)
-	r.requireHashes(follower, 3, 2)
-
-	// etcd's periodic check may not see the damage until there has been a write since the compaction.
-	alarm := r.await(leader, `etcdctl --endpoints $ME put written after-the-damage &>/dev/null
-		etcdctl --endpoints $ME alarm list | grep CORRUPT`)
-	r.t.Log("the damaged member has", r.ctl(leader, "get first -w fields | grep MemberID"), "and the alarm is", alarm)
-	r.requireHashes(follower, 3, 2)
-	r.refused("health", "CORRUPT", follower)
-	r.refused("shrink", "the data differ", follower) // it would end this alarm too
-	r.refused("disarm", "still differ", follower)
-	r.refused("backup", "use another host", leader)
-	r.do("backup", follower)
-	r.refused("replace", "this member works", follower, other)
-
-	r.replace(leader)
-	r.sh(leader, "grep -qa "+damagedValue+" $DATA/member.old/snap/db")
-	r.requireHashes(follower, 3, 1)
-	r.twice("disarm", follower)
-	r.reconfigure("s/check-time: 2000000000/check-time: 600000000000/")
-}
-
-// healthyMemberExits restarts a healthy member while another one is damaged and a client keeps writing. On etcd, it
-// is the healthy member that exits.
-func (r *runbook) healthyMemberExits() {
-	r.ctl(1, "put written after-the-compaction") // Otherwise etcd's check at startup compares nothing.
-	damaged, healthy, other := r.roles()
-	r.damageWhileRunning(damaged)
-	r.do("stop", healthy)
-	if r.server != ours {
-		r.fails(healthy, "systemctl restart etcd", "found data inconsistency with peers")
+// lostMajority leaves one member, whose last writes are in its log but not yet in its database, as after a crash.
+func (r *runbook) lostMajority() {
+	r.sh(2, r.block("stop")+"cp "+database+" earlier.db\n"+r.block("start"))
+	r.write(2, 20)
+	r.loseDisk(1)
+	r.loseDisk(3)
+	r.sh(2, r.block("stop")+"cp earlier.db "+database)
+	for _, n := range []int{1, 3} { // they must not start an empty cluster
+		r.fails(n, "systemctl restart etcd", r.logs("lost its data", "cannot fetch cluster info"))
 	}
 
-	r.sh(other, `touch writing
-		while [ -e writing ]; do etcdctl --endpoints $ME put written meanwhile; sleep 0.2; done &>/dev/null &`)
-	r.requireHashes(other, 2, 2)
-	r.refused("replace", "their hashes differ", healthy)
-	r.refused("replace", "this member works", damaged, other)
-
-	settings := r.sh(healthy, "cat /etc/etcd/etcd.yml")
-	r.interrupt("start-unchecked", healthy, "systemctl enable")
-	r.twice("start-unchecked", healthy)
-	r.do("start-unchecked", other) // It does nothing to a member that is running.
-	require.Equal(r.t, settings, r.sh(healthy, "cat /etc/etcd/etcd.yml"))
-
-	r.requireHashes(other, 3, 2)
-	r.refused("health", "hashes differ", other)
-	r.refused("replace", "this member works", healthy, other)
-	r.interrupt("replace", damaged, "ID=")
-	r.replace(damaged)
-	r.requireHashes(other, 3, 1)
-	r.sh(other, "rm writing")
-	r.do("disarm", other)
+	saved := r.save(2, "copy")
+	_, keys := r.inspect(2, "from-database", saved)
+	require.Len(r.t, r.missingFrom(keys), 20)
+	snapshot, _ := r.inspect(2, "from-directory", saved)
+	r.rebuild(2, snapshot)
 }
 
-// damageWhileRunning damages the database of host n until its member returns the damaged value. One attempt may not
-// be enough, because a commit can move the value to another page while the file is being searched.
-func (r *runbook) damageWhileRunning(n int) {
-	r.t.Helper()
-	r.await(n, damage(database)+"; etcdctl --endpoints $ME get first | grep "+damagedValue)
+// allDisksLost restores the same backup twice. Each time, a watcher that continues from the last revision that it has
+// seen must learn that history is missing.
+func (r *runbook) allDisksLost() {
+	backup := r.save(1, "snapshot")
+	r.write(1, 20)
+	for range 2 {
+		seen := r.ctl(1, "put written since-the-backup -w fields | "+printRevision)
+		for _, n := range allHosts {
+			r.loseDisk(n)
+		}
+		r.rebuild(1, backup)
+		if r.server != etcd34 {
+			r.sh(1, "timeout 30 etcdctl --endpoints $ME watch written --rev "+seen+" |& grep compacted")
+		}
+	}
 }
 
-// requireHashes waits until the block "compare" shows that many members on host n, with that many distinct hashes.
-func (r *runbook) requireHashes(n, members, distinct int) {
+// corrupt damages a key's value in the database of host n, until its member returns the damaged value. One attempt
+// may not be enough, because a commit can move the value to another page while the file is being searched.
+func (r *runbook) corrupt(n int, key string) {
 	r.t.Helper()
-	const script = "{\n%s} | cut -d, -f2 >hashes; [ $(wc -l <hashes) = %d ] && [ $(sort -u hashes | wc -l) = %d ]"
-	r.await(n, fmt.Sprintf(script, r.block("compare"), members, distinct))
+	r.await(n, damage(database, valueOf(key))+"; etcdctl --endpoints $ME get "+key+" | grep XXXX")
 }
 
 // reconfigure edits the settings of each member with a sed script, and restarts the member.
 func (r *runbook) reconfigure(script string) {
 	for _, n := range allHosts {
-		r.sh(n, "sed -i '"+script+"' /etc/etcd/etcd.yml && systemctl restart etcd")
+		r.sh(n, "sed -i '"+script+"' $CONFIG && systemctl restart $UNIT")
 	}
-	r.await(1, "serving $ALL")
+	r.await(1, r.block("health"))
 }
 
-// deletedKeys deletes keys by mistake, and brings them back, first from the history and then from a backup.
-func (r *runbook) deletedKeys() {
-	const ctl = "etcdctl --endpoints $ME"
-	r.sh(1, writeKeysToDelete(ctl))
-	want := r.sh(1, printDeletedKeys(ctl))
-	r.ctl(1, "compaction $(revision $ME)")
-	r.do("backup", 1)
-	r.sh(1, "mv $(ls backup-*.db | tail -1) before.db")
-	before := r.sh(1, "revision $ME")
-	r.sh(1, deleteKeys(ctl))
-	r.do("backup", 1)
-	r.sh(1, "mv $(ls backup-*.db | tail -1) after.db")
+// These sed scripts switch between the shipped corruption check and one for which a test can wait.
+const (
+	checkOften  = "s/check-time: 14400000000000/check-time: 2000000000/"
+	checkRarely = "s/check-time: 2000000000/check-time: 14400000000000/"
+)
 
-	for _, name := range []string{"deletions", "from-history", "from-backup"} {
-		r.refused(name, "set PREFIX", 1)
+func (r *runbook) awaitAlarm(name string) {
+	r.t.Helper()
+	r.await(1, "etcdctl --endpoints $ME alarm list | grep "+name)
+}
+
+// damagedLeader raises an alarm that names a healthy member on 3.7, and no member on 3.4.
+func (r *runbook) damagedLeader() {
+	r.reconfigure(checkOften)
+	r.write(1, 20)
+	leader, _, _ := r.roles()
+	r.corrupt(leader, r.acknowledged[0])
+	r.awaitAlarm("CORRUPT")
+
+	r.requireHashes(leader, "$ALL", 2)
+	r.requireHashes(leader, "$OTHERS", 1)
+	r.replace(leader)
+	r.sh(leader, "grep -qa XXXX *-old/snap/db")
+	r.do("disarm", leader)
+	r.reconfigure(checkRarely)
+}
+
+// damageHasSpread lets a follower copy a damaged leader, so that two wrong hashes agree. A new member copies the
+// database, instead of replaying the log, only because an earlier incident has rebuilt the cluster.
+func (r *runbook) damageHasSpread() {
+	r.write(1, 20)
+	leader, follower, intact := r.roles()
+	r.corrupt(leader, r.acknowledged[0])
+	r.replace(follower)
+
+	r.requireHashes(intact, "$OTHERS", 1)
+	r.requireHashes(intact, "$ALL", 2)
+	require.Equal(r.t, r.acknowledged[:1], r.missingFrom(r.keys(follower, "$ME")))
+	r.rebuild(intact, r.save(intact, "snapshot"))
+}
+
+// threeHashes damages a different key on each of two members. Their keys show that the third member is intact. Its
+// snapshot contains the alarm.
+func (r *runbook) threeHashes() {
+	r.reconfigure(checkOften)
+	r.write(1, 200)
+	r.corrupt(1, r.acknowledged[0])
+	r.corrupt(2, r.acknowledged[1])
+	r.awaitAlarm("CORRUPT")
+
+	r.requireHashes(3, "$ALL", 3)
+	require.Equal(r.t, r.acknowledged[0:1], r.missingFrom(r.keys(1, "$ME")))
+	require.Equal(r.t, r.acknowledged[1:2], r.missingFrom(r.keys(2, "$ME")))
+	snapshot, _ := r.inspect(3, "from-directory", r.save(3, "copy"))
+	r.rebuild(3, snapshot)
+
+	r.awaitAlarm("CORRUPT")
+	r.do("disarm", 1)
+	r.reconfigure(checkRarely)
+}
+
+// healthyMemberExits restarts a healthy member while another one is damaged. On etcd, it is the healthy member that
+// exits. A copy of its directory shows that it agrees with the third.
+func (r *runbook) healthyMemberExits() {
+	r.write(1, 20) // Right after a compaction, etcd's check at startup compares nothing.
+	r.requireHashes(1, "$ALL", 1)
+	damaged, healthy, other := r.roles()
+	r.corrupt(damaged, r.acknowledged[0])
+	if r.server != ours {
+		r.fails(healthy, "systemctl restart etcd", "found data inconsistency with peers")
 	}
-	r.refused("undelete", "has no keys", 2)
-	r.sh(1, "PREFIX=shop/\n{\n"+r.block("deletions")+"} &>deletions &")
-	r.await(1, `grep -x 'BEFORE=`+before+` "shop/deleted/empty"' deletions || ! cat deletions`)
 
+	r.open(healthy, "from-directory", r.save(healthy, "copy"))
+	r.requireHashes(healthy, "$OTHERS", 2)
+	r.requireHashes(healthy, "$SCRATCH,"+r.sh(other, "echo $ME"), 1)
+	r.do("close", healthy)
+
+	r.do("stop", damaged)
+	r.do("start", healthy)
+	r.requireHashes(damaged, "$OTHERS", 1)
+	r.replace(damaged)
+}
+
+// skippedWrites makes a member believe that it has already applied the next 1,000 entries. Its hash is right at its
+// own revision, and only that revision gives it away.
+func (r *runbook) skippedWrites() {
+	r.write(3, 20)
+	r.do("stop", 3)
+	db, err := bolt.Open(r.path(3, r.sh(3, "echo "+database)), 0o600, nil)
+	require.NoError(r.t, err)
+	require.NoError(r.t, db.Update(func(tx *bolt.Tx) error {
+		meta, key := tx.Bucket([]byte("meta")), []byte("consistent_index")
+		return meta.Put(key, binary.BigEndian.AppendUint64(nil, binary.BigEndian.Uint64(meta.Get(key))+1000))
+	}))
+	require.NoError(r.t, db.Close())
+
+	if r.server == ours {
+		r.fails(3, "systemctl restart etcd", "synced entries are missing")
+		r.write(1, 40)
+	} else {
+		r.sh(3, "systemctl restart etcd")
+		r.write(1, 40)
+		r.requireHashes(3, "$ALL", 2)
+		revisions, _ := r.hashes(3, "$ALL", "0")
+		require.NotEqual(r.t, revisions[0], revisions[2])
+		_, hashes := r.hashes(3, "$ALL", revisions[2])
+		require.Equal(r.t, hashes[0], hashes[2])
+		require.Len(r.t, r.missingFrom(r.keys(3, "$ME")), 40)
+	}
+	r.requireHashes(3, "$OTHERS", 1)
+	r.replace(3)
+}
+
+// lostDiskAndDamage loses one disk while the other two members differ. A backup shows which of them is right.
+func (r *runbook) lostDiskAndDamage() {
+	backup := r.save(1, "snapshot")
+	r.write(1, 20)
+	r.corrupt(1, r.acknowledged[0])
+	r.loseDisk(3)
+
+	r.requireHashes(3, "$OTHERS", 2)
+	_, yesterday := r.inspect(1, "from-snapshot", backup)
+	require.NotSubset(r.t, r.keys(1, "$ME"), yesterday)
+	require.Subset(r.t, r.keys(2, "$ME"), yesterday)
+	r.rebuild(2, r.save(2, "snapshot"))
+}
+
+// deletedKeys brings back keys that were deleted at different times: one by hand, then the others from the history,
+// and then all from a backup.
+func (r *runbook) deletedKeys() {
+	outputOf(r.t, "cp", ours.program(r.t, "undelete"), r.path(1, "/usr/local/bin"))
+	undelete := "PREFIX=shop/\n" + strings.TrimSpace(r.block("undelete"))
 	requireRestored := func() {
 		r.t.Helper()
-		requireSkipped(r.t, r.sh(1, r.block("undelete")))
-		require.NotContains(r.t, r.sh(1, r.block("undelete")), "restored")
-		require.Equal(r.t, want, r.sh(1, printDeletedKeys(ctl)))
-		require.Equal(r.t, "shop/changed\nnew", r.ctl(1, "get shop/changed"))
-		require.Empty(r.t, r.ctl(1, "get shop/lock"))
+		require.Equal(r.t, "1\nnew\n3", r.ctl(1, "get shop/a shop/d --print-value-only"))
+		require.Equal(r.t, "1572801", r.ctl(1, "get shop/large --print-value-only | wc -c"))
 	}
-	fromHistory := "PREFIX=shop/ BEFORE=" + before + "\n" + r.block("from-history")
-	r.sh(1, fromHistory)
-	r.interrupt("undelete", 1, "if [[ $RESULT")
+
+	first := r.ctl(1, "put shop/a 1 -w fields | "+printRevision)
+	r.sh(1, "head -c 1572800 /dev/zero | etcdctl --endpoints $ME put shop/large") // too large for a transaction
+	for _, command := range []string{"put shop/b old", "del shop/a", "put shop/b new", "put shop/c 3", "del shop/b",
+		"del shop/c", "del shop/large"} {
+		r.ctl(1, command)
+	}
+
+	history := "KEY=shop/a REV=" + first + "\ntimeout 3 " + strings.TrimSpace(r.block("history"))
+	require.Equal(r.t, "DELETE\nshop/a\n1", r.await(1, history+" | grep -A2 DELETE"))
+	r.with(1, "KEY=shop/a VALUE=1", "put")
+	require.Contains(r.t, r.sh(1, undelete), `"shop/c"`)
+	require.Empty(r.t, r.ctl(1, "get shop/c"))
+	r.sh(1, undelete+" --write")
 	requireRestored()
 
-	for _, variables := range []string{"BACKUP=before.db", "BACKUP=after.db BEFORE=" + before} {
-		r.sh(1, deleteKeys(ctl))
-		r.ctl(1, "compaction $(revision $ME)")
-		r.fails(1, fromHistory, "has been compacted")
-		r.refused("undelete", "has no keys", 1)
-		r.sh(1, "PREFIX=shop/ "+variables+"\n"+r.block("from-backup"))
-		requireRestored()
-	}
-
-	// The scratch member does not outlive the block.
-	r.sh(1, "echo PREFIX=shop/ BACKUP=before.db >>/run/setup")
-	r.interrupt("from-backup", 1, "etcdctl")
-	r.sh(1, "! ls -d scratch.*/ && ! ss -ltn | grep :123")
+	backup := r.save(1, "snapshot")
+	r.ctl(1, "del shop/ --prefix")
+	r.write(1, 20)
+	r.do("compact", 1)
+	r.open(1, "from-snapshot", backup)
+	r.sh(1, undelete+" --from $SCRATCH --write")
+	r.do("close", 1)
+	requireRestored()
+	r.ctl(1, "del shop/large")
 }
 
+// fullDatabase fills the database, and ends the outage while one member is down.
 func (r *runbook) fullDatabase() {
-	r.reconfigure("$a quota-backend-bytes: 4000000")
-	const put = "head -c 500000 /dev/zero | etcdctl --endpoints $ME put large"
-	const full = "etcdctl --endpoints $ME alarm list | grep NOSPACE"
-	r.await(1, "while "+put+"; do :; done; "+full)
-	r.refused("health", "NOSPACE", 1)
-	r.interrupt("shrink", 2, "for url")
-	r.twice("shrink", 2)
-	r.sh(1, put)
+	r.reconfigure("$a quota-backend-bytes: 20000000")
+	const put = "head -c 1000000 /dev/zero | etcdctl --endpoints $ME put large"
+	r.await(1, "while "+put+"; do :; done; etcdctl --endpoints $ME alarm list | grep NOSPACE")
+	r.do("stop", 3)
 
-	// Write distinct keys this time, so that a compaction has no history to discard.
-	r.await(1, "while ((++key)) && "+put+"$key; do :; done; "+full)
+	r.await(1, r.block("compact"))
+	r.fails(2, r.block("compact"), "has been compacted")
+	r.fails(3, r.block("defrag"), "Failed to get the status")
+	r.do("defrag", 1, 2)
+	r.do("disarm", 1)
+	r.write(1, 20)
 
-	// The database of host 2 must stop growing before its disk is measured. Even a compaction can make it grow, so
-	// compact now. Taking a snapshot then makes the member write everything to the file.
-	const revision = `$(etcdctl --endpoints $ME get first -w fields | awk '/^"Revision"/ { print $3 }')`
-	r.sh(2, "etcdctl --endpoints $ME compact --physical "+revision)
-	r.sh(2, "etcdctl --endpoints $ME snapshot save flushed.db && rm flushed.db")
-
-	// The disk of host 2 has no room for a defragmentation, so the alarm must stay.
-	r.sh(2, "mount -o remount,size=$(($(df --output=used /srv | tail -1) + 1000))k /srv")
-	r.refused("shrink", "Failed to defragment", 1)
-	r.await(1, full)
-	r.sh(2, "mount -o remount,size=50% /srv")
-	r.await(2, r.block("start")+"serving $ALL")
-
-	r.twice("quota", allHosts...)
-	r.do("shrink", 1)
-	r.sh(1, "for key in {1..10}; do "+put+"$key || exit; done")
-	r.ctl(1, "del large --prefix")
-	r.do("shrink", 1)
+	r.do("start", 3)
+	r.requireHashes(1, "$ALL", 1)
+	r.do("defrag", 3)
+	r.do("disarm", 3)
+	r.sh(3, put)
 }
 
 func (r *runbook) renew() {
 	const served = "openssl s_client -connect ${ME#*//} -cert $ETCDCTL_CERT -key $ETCDCTL_KEY | openssl x509 -serial"
 	before := r.sh(1, served)
-	r.refused("sign", "ca.key is not in this folder", 1)
-	r.twice("sign", ownMachine)
-	r.sh(2, "scp member.key root@10.0.0.1:")
-	r.refused("certificate", "member.key does not match", 1)
-	r.sh(2, "scp member.crt root@10.0.0.1:")
-	r.refused("certificate", "IP address mismatch", 1)
 	r.renewAll()
 	require.NotEqual(r.t, before, r.sh(1, served))
 }
 
 func (r *runbook) renewAll() {
-	r.do("sign", ownMachine)
-	r.interrupt("certificate", 1, "install -m")
-	r.do("certificate", allHosts...)
-	r.refused("certificate", "member.crt", 1)
+	for _, n := range allHosts {
+		r.with(ownMachine, fmt.Sprintf("NAME=etcd%d IP=10.0.0.%[1]d", n), "sign")
+		r.do("certificate", n)
+	}
 }
 
-// upgrade first offers binaries that must be refused while the member keeps serving. It then installs a changed
-// binary, and checks that each host runs it.
+// upgrade switches this project's server to etcd 3.4, and etcd 3.4 to this project's server. etcd 3.7 gets a changed
+// binary. A program that does not run must not be installed.
 func (r *runbook) upgrade() {
-	r.sh(1, "head -c 10 /usr/local/bin/etcd >etcd")
-	r.refused("upgrade", "./etcd", 1)
+	r.fails(1, "head -c 10 /usr/local/bin/etcd >~/etcd\n"+r.block("upgrade"), "/root/etcd")
+	r.sh(1, "etcd --version")
 
-	// The new binary only prints its version. The check comes before "install", which therefore ends the block.
-	const offer = "echo 'echo etcd Version: %s' >etcd; install() { refuse accepted; }\n"
-	tooFar := "3.6.0"
-	if r.server == etcd37 {
-		tooFar = "3.5.26"
-	}
-	r.fails(1, fmt.Sprintf(offer, tooFar)+r.block("upgrade"), "cannot go from")
-	for old, result := range map[string]string{"3.5.9": "cannot go", "3.5.25": "cannot go", "3.5.26": "accepted"} {
-		r.fails(1, "oldest_version() { echo "+old+"; }\n"+fmt.Sprintf(offer, "3.6.0")+r.block("upgrade"), result)
-	}
-	r.sh(1, "serving $ME")
-
+	successors := map[server]server{ours: etcd34, etcd34: ours, etcd37: etcd37}
+	r.download(successors[r.server])
 	r.sh(ownMachine, "echo a newer build >>etcd")
 	r.do("send", ownMachine)
-	r.interrupt("upgrade", 1, "systemctl restart")
-	r.twice("upgrade", allHosts...)
 	for _, n := range allHosts {
-		r.sh(n, "cmp etcd /usr/local/bin/etcd && find -L /proc/[0-9]*/exe -samefile /usr/local/bin/etcd | grep exe")
+		r.do("upgrade", n)
+		r.sh(n, "cmp ~/etcd /usr/local/bin/etcd && find -L /proc/[0-9]*/exe -samefile /usr/local/bin/etcd | grep exe")
+		r.await(n, r.block("health"))
+		r.write(n, 20)
 	}
-}
-
-func (r *runbook) toEtcdAndBack() {
-	for _, way := range [][2]string{{"to-3.4", "/usr/bin/etcd"}, {"from-3.4", "/usr/local/bin/etcd"}} {
-		if r.server == etcd37 {
-			r.refused(way[0], "does not run 3.4", 1)
-			continue
-		}
-
-		r.interrupt(way[0], 1, "systemctl daemon-reload")
-		r.twice(way[0], allHosts...)
-		for _, n := range allHosts {
-			r.sh(n, "grep ^ExecStart="+way[1]+" /run/etcd.service && etcdctl --endpoints $ME put written by-both")
-		}
-	}
-}
-
-func (r *runbook) loseDisk(n int) { r.sh(n, "systemctl stop etcd && rm -r $DATA") }
-
-// replace replaces the member on host n. It retries each command block until the block succeeds, as the runbook
-// tells the operator to do.
-func (r *runbook) replace(n int) {
-	r.t.Helper()
-	r.await(n, r.block("replace"))
-	r.await(n, r.block("promote"))
-	r.await(n, "serving $ME")
-	r.t.Logf("host %d: the member was replaced and promoted", n)
 }

@@ -33,8 +33,11 @@ func forEachServer(t *testing.T, test func(*testing.T, server)) {
 	}
 }
 
-// program returns the path of the server's "etcd" or "etcdctl", or of 3.7's "etcdutl".
+// program returns the path of the server's "etcd", "etcdctl" or "etcdutl".
 func (s server) program(t *testing.T, name string) string {
+	if name == "etcdutl" && s != etcd37 {
+		name = "etcdctl"
+	}
 	switch s {
 	case ours:
 		return filepath.Join(staticPrograms(t), name)
@@ -49,7 +52,7 @@ func (s server) program(t *testing.T, name string) string {
 	return filepath.Join(binaries, string(etcd37), name)
 }
 
-// staticPrograms builds our etcd and etcdctl as the Dockerfile says, and returns their folder.
+// staticPrograms builds our etcd, etcdctl and undelete as the Dockerfile says, and returns their folder.
 func staticPrograms(t *testing.T) string {
 	require.NoError(t, buildOurs())
 	return filepath.Join(binaries, string(ours))
@@ -57,7 +60,7 @@ func staticPrograms(t *testing.T) string {
 
 var buildOurs = sync.OnceValue(func() error {
 	return build(ours, "env", "CGO_ENABLED=0", "go", "build", "-C", "../cmd", "-buildvcs=true", "-trimpath",
-		"-ldflags=-s", "-o", filepath.Join(binaries, string(ours))+"/", "./etcd", "./etcdctl")
+		"-ldflags=-s", "-o", filepath.Join(binaries, string(ours))+"/", "./etcd", "./etcdctl", "../examples/undelete")
 })
 
 var buildEtcd37 = sync.OnceValue(func() error {
