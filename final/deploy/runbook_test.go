@@ -35,6 +35,7 @@ func TestTheRunbook(t *testing.T) {
 			{"damageHasSpread", r.damageHasSpread, 0},
 			{"threeHashes", r.threeHashes, 0},
 			{"healthyMemberExits", r.healthyMemberExits, 0},
+			{"stillSkipping", r.stillSkipping, 0},
 			{"skippedWrites", r.skippedWrites, 0},
 			{"lostDiskAndDamage", r.lostDiskAndDamage, 0},
 			{"deletedKeys", r.deletedKeys, 0},
@@ -344,34 +345,60 @@ func (r *runbook) healthyMemberExits() {
 	r.replace(damaged)
 }
 
-// skippedWrites makes a member believe that it has already applied the next 1,000 entries. Its hash is right at its
-// own revision, and only that revision gives it away.
-func (r *runbook) skippedWrites() {
+// skipEntries stops the member of host 3, and makes it believe that it has already applied the next entries.
+func (r *runbook) skipEntries(count uint64) {
 	r.write(3, 20)
 	r.do("stop", 3)
 	db, err := bolt.Open(r.path(3, r.sh(3, "echo "+database)), 0o600, nil)
 	require.NoError(r.t, err)
+	defer db.Close()
+
 	require.NoError(r.t, db.Update(func(tx *bolt.Tx) error {
 		meta, key := tx.Bucket([]byte("meta")), []byte("consistent_index")
-		return meta.Put(key, binary.BigEndian.AppendUint64(nil, binary.BigEndian.Uint64(meta.Get(key))+1000))
+		return meta.Put(key, binary.BigEndian.AppendUint64(nil, binary.BigEndian.Uint64(meta.Get(key))+count))
 	}))
-	require.NoError(r.t, db.Close())
+}
 
-	if r.server == ours {
-		r.fails(3, "systemctl restart etcd", "synced entries are missing")
-		r.write(1, 40)
-	} else {
-		r.sh(3, "systemctl restart etcd")
-		r.write(1, 40)
-		r.requireHashes(3, "$ALL", 2)
-		revisions, _ := r.hashes(3, "$ALL", "0")
-		require.NotEqual(r.t, revisions[0], revisions[2])
-		_, hashes := r.hashes(3, "$ALL", revisions[2])
+// stillSkipping has a member that applies none of the new writes. This project's server exits, 3.7 does not begin to
+// serve, and 3.4 serves old data with a hash that is right for its revision.
+func (r *runbook) stillSkipping() {
+	r.skipEntries(1000)
+	r.do("start", 3)
+	r.write(1, 40)
+	if r.server == etcd34 {
+		hashes := r.compareWithLaggard()
 		require.Equal(r.t, hashes[0], hashes[2])
-		require.Len(r.t, r.missingFrom(r.keys(3, "$ME")), 40)
+	} else {
+		r.fails(3, r.block("health"), "unhealthy")
 	}
 	r.requireHashes(3, "$OTHERS", 1)
 	r.replace(3)
+}
+
+// skippedWrites has a member that has skipped some writes, and applies the later ones at lower revisions.
+func (r *runbook) skippedWrites() {
+	r.skipEntries(5)
+	r.write(1, 120)
+	if r.server == ours {
+		r.fails(3, "systemctl restart etcd", "synced entries are missing")
+	} else {
+		r.do("start", 3)
+		hashes := r.compareWithLaggard()
+		require.NotEqual(r.t, hashes[0], hashes[2])
+	}
+	r.requireHashes(3, "$OTHERS", 1)
+	r.replace(3)
+}
+
+// compareWithLaggard checks that the revisions and the keys show host 3 to be behind, and returns all hashes at
+// its revision.
+func (r *runbook) compareWithLaggard() (hashes []string) {
+	r.requireHashes(3, "$ALL", 2)
+	revisions, _ := r.hashes(3, "$ALL", "0")
+	require.NotEqual(r.t, revisions[0], revisions[2])
+	require.NotEmpty(r.t, r.missingFrom(r.keys(3, "$ME")))
+	_, hashes = r.hashes(3, "$ALL", revisions[2])
+	return hashes
 }
 
 // lostDiskAndDamage loses one disk while the other two members differ. A backup shows which of them is right.
