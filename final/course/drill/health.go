@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch08-client/clientv3"
@@ -33,6 +34,10 @@ type memberView struct {
 	hash   *clientv3.HashKVResponse // the hash of its history up to the same revision, or nil if that is unknown
 }
 
+// readTimeout limits the requests to a member that has returned its status. It is generous, because on a busy
+// machine, listing all keys or all metrics takes much longer than one of the shop's orders.
+const readTimeout = 5 * time.Second
+
 // observe asks every member for its state, and reads the shop's keys from each at the same revision.
 func (d *Drill) observe(ctx context.Context) observation {
 	members := d.cluster.Members()
@@ -49,7 +54,7 @@ func (d *Drill) observe(ctx context.Context) observation {
 			continue
 		}
 		_ = withClient(m, func(c *clientv3.Client) error { // after an error, the fields stay nil
-			ctx, cancel := context.WithTimeout(ctx, 2*callTimeout)
+			ctx, cancel := context.WithTimeout(ctx, readTimeout)
 			defer cancel()
 			data, latest, err := readShop(ctx, c, revision)
 			if err != nil {
@@ -65,12 +70,14 @@ func (d *Drill) observe(ctx context.Context) observation {
 
 // ask returns m's view, except for its data. After an error, the remaining fields stay zero.
 func ask(ctx context.Context, m *localcluster.Member) memberView {
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 
 	view := memberView{name: m.Name}
 	_ = withClient(m, func(c *clientv3.Client) error {
-		status, err := c.Status(ctx, m.ClientURL)
+		probe, cancel := context.WithTimeout(ctx, callTimeout) // a member that is down must not delay the report
+		defer cancel()
+		status, err := c.Status(probe, m.ClientURL)
 		if err != nil {
 			return err
 		}
