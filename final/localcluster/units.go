@@ -49,7 +49,9 @@ func ServeUnits(socket string, units map[string]Unit) (stop func(), err error) {
 // systemctl executes a command such as "restart m1 m2".
 func systemctl(out io.Writer, units map[string]Unit, args []string) error {
 	all := slices.Sorted(maps.Keys(units))
-	usage := fmt.Errorf("usage: systemctl start|stop|restart|status UNIT...\nThe units are: %s", strings.Join(all, " "))
+	usage := fmt.Errorf("usage: systemctl start|stop|restart|status UNIT...\n"+
+		"       systemctl enable|disable --now UNIT...\nThe units are: %s", strings.Join(all, " "))
+	args = simplify(args)
 	if len(args) == 1 && args[0] == "status" {
 		args = append(args, all...)
 	}
@@ -74,6 +76,22 @@ func systemctl(out io.Writer, units map[string]Unit, args []string) error {
 		return startUnits(units, names)
 	}
 	return nil
+}
+
+// simplify turns "enable --now" into "start", and "disable --now" into "stop", because these units never see a
+// reboot. It drops --no-block, because no command waits for a unit to become ready.
+func simplify(args []string) []string {
+	args = slices.DeleteFunc(args, func(arg string) bool { return arg == "--no-block" })
+	if len(args) < 2 || args[1] != "--now" {
+		return args
+	}
+	switch args[0] {
+	case "enable":
+		return slices.Replace(args, 0, 2, "start")
+	case "disable":
+		return slices.Replace(args, 0, 2, "stop")
+	}
+	return args
 }
 
 // activeStates gives systemd's word for each state.

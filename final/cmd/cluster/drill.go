@@ -60,10 +60,11 @@ That puts you in the drill's directory, where you have:
   etcdutl                      inspects and restores backups
   curl -s $M1/metrics          the metrics of m1
   systemctl restart m1         imitates systemd; also start, stop, status
-  $M1  $ALL  $PEER1  $CLUSTER  the members' URLs; see the file env
+  $M1  $M2  $M3  $ALL          the members' URLs; see the file env
+  . ./m2.env                   puts you "on the host" of m2; you start on m1
 
-%[2]s has the procedures. It is written for real hosts,
-so adapt its commands. Follow the drill in a browser:
+Paste the commands of %[2]s as they are, but skip its first
+block and whatever is marked "hosts only". Follow the drill in a browser:
 
   %[3]s`,
 		ZH: `另開一個終端機，執行這條命令：
@@ -79,10 +80,11 @@ so adapt its commands. Follow the drill in a browser:
   etcdutl                      查看和恢復備份
   curl -s $M1/metrics          m1的監控指標
   systemctl restart m1         模擬的systemctl，也支援start、stop、status
-  $M1  $ALL  $PEER1  $CLUSTER  各成員的URL，詳見env檔案
+  $M1  $M2  $M3  $ALL          各成員的URL，詳見env檔案
+  . ./m2.env                   相當於登入m2的主機；一開始在m1上
 
-操作步驟見%[2]s。它是針對真實主機寫的，
-命令要按演練的目錄調整。用瀏覽器觀察演練：
+%[2]s裡的命令可以原樣執行，
+只需跳過第一段命令和標有hosts only的部分。用瀏覽器觀察演練：
 
   %[3]s`,
 	}
@@ -203,7 +205,8 @@ func drillConfig(ctx context.Context, o options, s *screen) (cfg drill.Config, e
 
 // drillPrograms returns the paths of the programs for a drill, by name. use is the value of -use.
 func drillPrograms(ctx context.Context, use, root string, s *screen) (map[string]string, error) {
-	ours, err := build(ctx, root, ".", s, "./final/cmd/etcd", "./final/cmd/etcdctl", "./final/localcluster/systemctl")
+	ours, err := build(ctx, root, ".", s,
+		"./final/cmd/etcd", "./final/cmd/etcdctl", "./final/examples/undelete", "./final/localcluster/systemctl")
 	if err != nil {
 		return nil, err
 	}
@@ -211,6 +214,7 @@ func drillPrograms(ctx context.Context, use, root string, s *screen) (map[string
 		"etcd":      filepath.Join(ours, "etcd"),
 		"etcdctl":   filepath.Join(ours, "etcdctl"),
 		"etcdutl":   filepath.Join(ours, "etcdctl"), // this project's etcdctl also restores backups
+		"undelete":  filepath.Join(ours, "undelete"),
 		"systemctl": filepath.Join(ours, "systemctl"),
 	}
 

@@ -5,7 +5,8 @@
 // The reader works in the drill's directory, with the same tools as on a real host:
 //
 //	env                  prepares a shell: it sets the PATH and a few variables
-//	bin/                 etcd, etcdctl, etcdutl, and a stand-in for systemctl
+//	m1.env               sets the runbook's variables as on the host of m1; likewise m2 and m3
+//	bin/                 etcd, etcdctl, etcdutl, undelete, and a stand-in for systemctl
 //	m1.yml, m1.etcd/     a member's configuration file and data directory; likewise m2 and m3
 //	m1.log, shop.log     the logs
 //	peer-pki/            the certificate with which the members connect to each other

@@ -6,14 +6,17 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
 
 	"insideetcd/ch01-intro/ids"
 	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/ch01-intro/support/testenv/loopback"
 	"insideetcd/ch08-client/clientv3"
 	"insideetcd/final/course/drill/incident"
 	"insideetcd/final/localcluster"
@@ -32,7 +35,7 @@ type Config struct {
 	// Root is the project's folder. The go command needs it to compile the service of one of the incidents.
 	Root string
 
-	// Programs holds the paths of etcd, etcdctl, etcdutl and systemctl, by name.
+	// Programs holds the paths of etcd, etcdctl, etcdutl, undelete and systemctl, by name.
 	Programs map[string]string
 
 	// BasePort is the first member's client port, or 0 for any free ports; see localcluster.Config.
@@ -106,6 +109,23 @@ func (d *Drill) Close() {
 		unit.Stop()
 	}
 	d.cluster.Close()
+	d.killScratchMember()
+}
+
+// killScratchMember kills a scratch member that the reader has left running. It checks the arguments of each
+// process in the runbook's scratch.pid, because an old ID may belong to another program by now.
+func (d *Drill) killScratchMember() {
+	pids, _ := os.ReadFile(d.path("scratch.pid")) // usually, there is no such file
+	for field := range strings.FieldsSeq(string(pids)) {
+		args, _ := exec.Command("ps", "-ww", "-o", "args=", "-p", field).Output()
+		pid, err := strconv.Atoi(field)
+		if err != nil || !strings.Contains(string(args), "/bin/etcd --data-dir scratch ") {
+			continue
+		}
+		if process, err := os.FindProcess(pid); err == nil {
+			_ = process.Kill() // it may just have exited
+		}
+	}
 }
 
 func (d *Drill) path(name string) string { return filepath.Join(d.Dir, name) }
@@ -132,12 +152,7 @@ func (d *Drill) startCluster(ctx context.Context) error {
 	members := d.cluster.Members()
 	d.m1, d.m2, d.m3 = members[0], members[1], members[2]
 
-	// These settings keep web sites away from the client ports. The peer ports are protected by certificates.
-	err = d.configure(append([]setting{
-		{"enable-grpc-gateway", "false"},
-		{"cors", "http://none.invalid:1"},
-		{"host-whitelist", "127.0.0.1,localhost"},
-	}, d.fault.settings...))
+	err = d.configure(slices.Concat(noWebPages, d.fault.settings))
 	if err := errors.Join(err, d.m1.Start(), d.m2.Start(), d.m3.Start()); err != nil {
 		return err
 	}
@@ -145,12 +160,19 @@ func (d *Drill) startCluster(ctx context.Context) error {
 		return err
 	}
 
-	// The runbook uses these two settings only for the very first start.
+	// As in final/deploy, these two settings are only for the very first start.
 	return d.configure([]setting{{"initial-cluster-state", "existing"}, {"initial-cluster-token", ""}})
 }
 
 // A setting is a line of a member's configuration file.
 type setting struct{ name, value string }
+
+// noWebPages keeps web pages away from a client port. The peer ports are protected by certificates.
+var noWebPages = []setting{
+	{"enable-grpc-gateway", "false"},
+	{"cors", "http://none.invalid:1"},
+	{"host-whitelist", "127.0.0.1,localhost"},
+}
 
 // configure changes the configuration files of all members.
 func (d *Drill) configure(settings []setting) error {
@@ -189,15 +211,15 @@ func appendLine(file, line string) {
 }
 
 // envScript is the format of the file that prepares the reader's shell. The reader may also have a cluster that
-// matters, so the script replaces everything that could lead there: etcdctl's variables, its default endpoint, and
-// any aliases. The new aliases also keep the shell from running the machine's own programs once bin/ is gone.
+// matters, so the script replaces everything that could lead there: the variables of etcd and etcdctl, the default
+// endpoint, and any aliases. The new aliases also keep the shell from running the machine's own programs once bin/
+// is gone. ETCD_UNSUPPORTED_ARCH stays, because etcd 3.4 needs it on Arm.
 const envScript = `# Prepares this shell for the drill. To undo that, close the shell.
 cd %s
 export DRILL="$PWD" PATH="$PWD/bin:$PATH" SYSTEMCTL_SOCKET="$PWD/systemctl.sock"
-for name in etcd etcdctl etcdutl systemctl; do alias $name='"$DRILL"/bin/'$name; done
-for name in $(env | sed -n 's/^\(ETCDCTL_[A-Z_]*\)=.*/\1/p'); do unset $name; done
+for name in etcd etcdctl etcdutl undelete systemctl; do alias $name='"$DRILL"/bin/'$name; done
+for name in $(env | cut -d= -f1 | grep -E '^ETCD(CTL)?_[A-Z0-9_]+$' | grep -v UNSUPPORTED_ARCH); do unset $name; done
 [ ! -e pki ] || export ETCDCTL_CACERT="$PWD/pki/ca.crt"
-PS1="(drill) ${PS1#(drill) }"
 
 # Let zsh accept the comments in a pasted solution, and keep curl from using a proxy for the members.
 [ -z "${ZSH_VERSION-}" ] || setopt interactive_comments
@@ -209,8 +231,20 @@ export M1=%s M2=%s M3=%s
 export ALL=$M1,$M2,$M3 ETCDCTL_ENDPOINTS=$M1
 
 # The URLs for other members.
-export PEER1=%s PEER2=%s PEER3=%s
-export CLUSTER=m1=$PEER1,m2=$PEER2,m3=$PEER3
+export CLUSTER=%s
+
+# The URL of the runbook's scratch member, and the settings that keep web pages away from it.
+export SCRATCH=http://%s
+%s
+. ./m1.env
+`
+
+// memberScript is the format of a file such as m1.env, which stands in for logging in to a member's host. Its paths
+// are relative, because the runbook does not quote them.
+const memberScript = `# Sets the runbook's variables as on the host of %[1]s.
+export NAME=%[1]s UNIT=%[1]s CONFIG=%[1]s.yml DATA=%[1]s.etcd IP=127.0.0.1
+export ME=%[2]s PEER=%[3]s OTHERS=%[4]s
+PS1="(drill %[1]s) ${PS1#\(drill m?\) }"
 `
 
 // etcdctlScript is the format of bin/etcdctl. A hint of this project's etcdctl says what is wrong, and then, after
@@ -238,7 +272,7 @@ exit "${status:-1}"
 // ShowAdvice lets the reader's etcdctl suggest repairs from now on, as it does outside a drill.
 func (d *Drill) ShowAdvice() error { return os.WriteFile(d.path("bin/etcdctl.advice"), nil, 0o600) }
 
-// equip gives the reader the programs, and the script that puts them on the PATH.
+// equip gives the reader the programs, and the scripts that prepare a shell for them.
 func (d *Drill) equip(context.Context) error {
 	err := errors.Join(os.Mkdir(d.path("bin"), 0o700), os.Mkdir(d.path("backups"), 0o700))
 	for name, program := range d.Programs {
@@ -249,10 +283,34 @@ func (d *Drill) equip(context.Context) error {
 			err = errors.Join(err, os.Symlink(program, file))
 		}
 	}
+	return errors.Join(err, d.writeEnv(), d.writeMemberEnvs())
+}
+
+func (d *Drill) writeEnv() error {
+	scratch, err := loopback.FreeAddr()
+	if err != nil {
+		return err
+	}
+	var exports string
+	for _, s := range noWebPages {
+		name := strings.ToUpper(strings.ReplaceAll(s.name, "-", "_"))
+		exports += fmt.Sprintf("export ETCD_%s=%s\n", name, s.value)
+	}
 
 	script := fmt.Appendf(nil, envScript, quote(d.Dir),
-		d.m1.ClientURL, d.m2.ClientURL, d.m3.ClientURL, d.m1.PeerURL, d.m2.PeerURL, d.m3.PeerURL)
-	return errors.Join(err, os.WriteFile(d.path("env"), script, 0o600))
+		d.m1.ClientURL, d.m2.ClientURL, d.m3.ClientURL, d.cluster.InitialCluster(), scratch, exports)
+	return os.WriteFile(d.path("env"), script, 0o600)
+}
+
+func (d *Drill) writeMemberEnvs() error {
+	for i, m := range d.cluster.Members() {
+		others := slices.Delete(strings.Split(d.endpoints(), ","), i, i+1)
+		script := fmt.Appendf(nil, memberScript, m.Name, m.ClientURL, m.PeerURL, strings.Join(others, ","))
+		if err := os.WriteFile(d.path(m.Name+".env"), script, 0o600); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // quote makes a path one word for the shell.

@@ -44,7 +44,8 @@ func build(dir string, packages ...string) (string, error) {
 }
 
 var buildOurs = sync.OnceValues(func() (string, error) {
-	return build(root, "./final/cmd/etcd", "./final/cmd/etcdctl", "./final/localcluster/systemctl")
+	return build(root,
+		"./final/cmd/etcd", "./final/cmd/etcdctl", "./final/examples/undelete", "./final/localcluster/systemctl")
 })
 
 func ourPrograms(t *testing.T) map[string]string {
@@ -54,6 +55,7 @@ func ourPrograms(t *testing.T) map[string]string {
 		"etcd":      folder + "etcd",
 		"etcdctl":   folder + "etcdctl",
 		"etcdutl":   folder + "etcdctl",
+		"undelete":  folder + "undelete",
 		"systemctl": folder + "systemctl",
 	}
 }
@@ -64,7 +66,8 @@ const timeout = 3 * time.Minute
 // A player plays one drill through a shell, as a reader does.
 type player struct {
 	*Drill
-	t *testing.T
+	t     *testing.T
+	shell string
 }
 
 func play(t *testing.T, name string, programs map[string]string) player {
@@ -82,7 +85,7 @@ func play(t *testing.T, name string, programs map[string]string) player {
 	require.NoError(t, err)
 	t.Cleanup(d.Close)
 	t.Logf("ready after %.1f s: %s", time.Since(began).Seconds(), d.Report().Sentence.EN)
-	return player{d, t}
+	return player{d, t, "sh"}
 }
 
 // run runs a script, all of whose commands must succeed, and returns its output.
@@ -91,7 +94,8 @@ func (p player) run(script string) string {
 	ctx, cancel := context.WithTimeout(p.t.Context(), timeout)
 	defer cancel()
 
-	cmd := testenv.Command(ctx, "sh", "-ec", ". ./env\n"+script)
+	cmd := testenv.Command(ctx, p.shell, "-ec", ". ./env\n"+script)
+	cmd.Env = append(cmd.Env, "ZDOTDIR="+p.Dir) // keeps zsh from reading the user's settings
 	cmd.Dir, cmd.WaitDelay = p.Dir, time.Second
 	output, err := cmd.CombinedOutput()
 	require.NoError(p.t, err, "%s", output)
@@ -162,8 +166,7 @@ func (p player) solve() {
 }
 
 // solveDespiteTheAlarm plays wrong-price with the corruption check turned on at m1, the damaged leader. It returns
-// the ID that the alarm named, in decimal. The model solution must replace m1 whatever that ID is, and must replace
-// nothing when it is run again.
+// the ID that the alarm named, in decimal. The model solution must repair the cluster whatever that ID is.
 func (p player) solveDespiteTheAlarm() (named string) {
 	p.t.Helper()
 	p.run(`echo 'corrupt-check-time: 1000000000' >>m1.yml
@@ -173,9 +176,6 @@ func (p player) solveDespiteTheAlarm() (named string) {
 	alarm := p.run("until etcdctl alarm list | grep CORRUPT; do sleep 1; done")
 
 	p.solve()
-	p.run("rm -r m1.old\n" + p.Incident.Solution())
-	require.NoDirExists(p.t, p.path("m1.old"))
-
 	if id := regexp.MustCompile(`memberID:(\d+)`).FindStringSubmatch(alarm); id != nil {
 		return id[1]
 	}
@@ -202,7 +202,7 @@ func TestADrillFromTheAlertToThePostmortem(t *testing.T) {
 	p := play(t, "no-prices", ourPrograms(t))
 	r := p.await(pricesMissing)
 	require.Equal(t, secretTitle, r.Incident.Title)
-	require.NotContains(t, fmt.Sprint(r, *r.Incident)+p.run("cat env *.yml bin/etcdctl; ls -R"), "no-prices")
+	require.NotContains(t, fmt.Sprint(r, *r.Incident)+p.run("cat env *.env *.yml bin/etcdctl; ls -R"), "no-prices")
 
 	// The command that comes with the alert lists the units, and must work without being edited.
 	require.Contains(t, p.run(r.Command), "m3       active", "the first command works as it is")
@@ -253,7 +253,7 @@ func TestTheDrillsOnEtcd34(t *testing.T) {
 }
 
 // The model solution of each drill must also repair a cluster of etcd 3.7, with the etcdctl and etcdutl of that
-// version.
+// version. These drills are played in zsh if it is installed, because that is the default shell of macOS.
 func TestTheDrillsOnEtcd37(t *testing.T) {
 	testenv.Long(t)
 	folder, err := build(filepath.Join(root, "final/test/interop/etcd37"), ".", "tool")
@@ -261,7 +261,12 @@ func TestTheDrillsOnEtcd37(t *testing.T) {
 
 	programs := ourPrograms(t)
 	programs["etcd"], programs["etcdctl"], programs["etcdutl"] = folder+"etcd37", folder+"etcdctl", folder+"etcdutl"
-	forEachDrill(t, programs, player.solve)
+	forEachDrill(t, programs, func(p player) {
+		if zsh, err := exec.LookPath("zsh"); err == nil {
+			p.shell = zsh
+		}
+		p.solve()
+	})
 
 	t.Run("wrong-price, and an alarm that names a healthy member", func(t *testing.T) {
 		t.Parallel()

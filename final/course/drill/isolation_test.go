@@ -29,8 +29,11 @@ func (p player) checkTheShell() {
 		"etcdctl get -w fields -- --endpoints=none": `"Revision"`,
 
 		// The reader's own variables and aliases may lead to another cluster.
-		"export ETCDCTL_ENDPOINTS=:1; . ./env\netcdctl endpoint status": p.m1.ClientURL,
-		"alias etcdctl=false; . ./env\netcdctl endpoint status":         p.m1.ClientURL,
+		"export ETCDCTL_ENDPOINTS=:1; . ./env\netcdctl endpoint status":  p.m1.ClientURL,
+		"alias etcdctl=false; . ./env\netcdctl endpoint status":          p.m1.ClientURL,
+		"export ETCD_WAL_DIR=/real; . ./env\necho ${ETCD_WAL_DIR-unset}": "unset",
+
+		`PS1='> '; . ./env; . ./m2.env; echo "[$PS1]"`: "[(drill m2) > ]",
 	} {
 		require.Contains(p.t, p.run(command), want, command)
 	}
@@ -38,12 +41,12 @@ func (p player) checkTheShell() {
 
 // checkThePorts sends m1 the requests that a web page can send after DNS rebinding. Whoever is served at the peer
 // port can write any entry. The test even accepts that port's certificate, which a browser would not.
-func (p player) checkThePorts() {
+func (p player) checkThePorts(moreURLs ...string) {
 	p.t.Helper()
 	browser := http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}}
 	defer browser.CloseIdleConnections()
 
-	urls := []string{p.m1.PeerURL + "/members"}
+	urls := append([]string{p.m1.PeerURL + "/members"}, moreURLs...)
 	if !p.fault.usesTLS { // a member ignores the Host header over TLS, because a browser checks the certificate
 		urls = append(urls, p.m1.ClientURL+"/version")
 	}
@@ -58,6 +61,21 @@ func (p player) checkThePorts() {
 			require.Equal(p.t, http.StatusMisdirectedRequest, response.StatusCode, url)
 		}
 	}
+}
+
+// The runbook's scratch member must work even while the members' certificates are expired. It must refuse web
+// pages, and must not outlive the drill.
+func TestAScratchMemberStaysInsideTheDrill(t *testing.T) {
+	testenv.Long(t)
+	t.Parallel()
+	p := play(t, "cannot-connect", ourPrograms(t))
+	openACopy, _, _ := strings.Cut(incident.Find("no-leader").Solution(), "\nkill ")
+	require.Contains(t, p.run(openACopy), "Snapshot saved")
+	url := p.run("printf %s $SCRATCH")
+	p.checkThePorts(url + "/version")
+
+	p.Close()
+	p.run("while etcdctl --endpoints $SCRATCH endpoint status; do sleep 1; done")
 }
 
 // When a drill ends, its directory is removed, but the reader's shell is still open. That shell must not fall back

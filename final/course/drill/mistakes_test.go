@@ -21,7 +21,7 @@ var (
 	alarmIsActive = lang.Text{EN: "There is an alarm, reported by m1, m2 and m3.", ZH: "m1、m2和m3報告叢集有未解除的警報。"}
 
 	restore      = incident.Find("all-down").Solution()
-	plainRestore = strings.Replace(restore, "--bump-revision 1000000 --mark-compacted", "", 1)
+	plainRestore = strings.Replace(restore, `--bump-revision "$(cat rebuild.bump)" --mark-compacted`, "", 1)
 )
 
 // mistakes lists repairs that are tempting or careless, and checks what the drill makes of each.
@@ -80,7 +80,7 @@ var mistakes = []struct {
 		require.Eventually(t, bothLead, timeout, checkInterval)
 		p.run("mv m1.yml.old m1.yml; mv m3.yml.old m3.yml") // only now have both surely read their settings
 
-		p.run("systemctl stop m1; mv m1.etcd m1.old\n" + incident.Find("no-leader").Solution() + "systemctl start shop")
+		p.run(incident.Find("no-leader").Solution() + "systemctl start shop")
 		want := wasSplit.With(enumerate([]string{"m1", "m3"}))
 		require.Equal(t, []lang.Text{want}, p.finish(harmed).Hazards)
 	}},
@@ -110,7 +110,9 @@ var mistakes = []struct {
 		require.Equal(t, todaysWrites, p.finish(harmed).Avoidable)
 	}},
 	{"no-leader", "a forgotten force-new-cluster is reported", func(t *testing.T, p player) {
-		p.run(strings.Replace(p.Incident.Solution(), "mv m3.yml.old m3.yml", "", 1))
+		p.run(p.Incident.Solution())
+		p.await(serviceIsBack)
+		p.run("echo 'force-new-cluster: true' >>m3.yml")
 		require.Equal(t, []lang.Text{stillForced.With("m3")}, p.finish(harmed).Hazards)
 	}},
 
@@ -156,9 +158,9 @@ var mistakes = []struct {
 
 	{"wrong-price", "replacing the good members spreads the wrong price", func(t *testing.T, p player) {
 		p.run("until grep 'tea for 18' shop.log && grep 'tea for 98' shop.log; do sleep 1; done")
-		for _, n := range []string{"2", "3"} {
+		for _, name := range []string{"m2", "m3"} {
 			p.await(dataDiffers)
-			p.run(strings.NewReplacer("m2", "m"+n, "PEER2", "PEER"+n).Replace(incident.Find("member-down").Solution()))
+			p.run(strings.NewReplacer("m2", name, name, "m2").Replace(incident.Find("member-down").Solution()))
 		}
 		require.Equal(t, 1, p.finish(harmed).Avoidable)
 	}},

@@ -2,6 +2,7 @@
 // real host:
 //
 //	systemctl start|stop|restart|status UNIT...
+//	systemctl enable|disable --now [--no-block] UNIT...
 //
 // It passes its arguments to the Unix socket that the variable SYSTEMCTL_SOCKET names. See
 // localcluster.ServeUnits for the other end.

@@ -60,12 +60,12 @@ var All = []*Incident{
 			EN: "The quota limits the size of each member's database file. The current keys are small, so what else is in that file? What makes a file shrink, and what would keep it from filling up again?",
 			ZH: "配額限制的是每個成員的資料庫檔案有多大。現有的鍵都不大，檔案裡還存著什麼？怎樣才能讓檔案變小，而且不再被寫滿？",
 		}, {
-			EN: "Find the current revision with `etcdctl get any -w fields`, and pass it to `etcdctl compaction --physical`. Add `auto-compaction-mode: periodic` and `auto-compaction-retention: 5s` to each member's file, and restart the members one at a time. (This quota holds only half a minute of history.) Then run `etcdctl --endpoints $ALL defrag`, and last `etcdctl alarm disarm`.",
-			ZH: "用`etcdctl get any -w fields`查出當前的revision，傳給`etcdctl compaction --physical`。在每個成員的設定檔裡加上`auto-compaction-mode: periodic`和`auto-compaction-retention: 5s`（這裡的配額只裝得下半分鐘的歷史），再逐個重新啟動。然後執行`etcdctl --endpoints $ALL defrag`，最後執行`etcdctl alarm disarm`。",
+			EN: "Follow “A full database” in the runbook: take a snapshot, and compact. Add `auto-compaction-mode: periodic` and `auto-compaction-retention: 5s` to each member's file, and restart the members one at a time. (This quota holds only half a minute of history.) Then defragment each member, and clear the alarm last.",
+			ZH: "按維運手冊的「資料庫寫滿」操作：先保存快照，再壓縮。在每個成員的設定檔裡加上`auto-compaction-mode: periodic`和`auto-compaction-retention: 5s`（這裡的配額只裝得下半分鐘的歷史），再逐個重新啟動。然後逐個整理碎片，最後解除警報。",
 		}},
 		Cause: lang.Text{
-			EN: "A job kept overwriting the large key `/reports/sales`. Nothing compacted the history, so the old values filled the quota, and the NOSPACE alarm blocked all puts. Deleting a key only adds a revision. Compaction frees the space inside the file, defragmentation shrinks the file, and the alarm stays until it is disarmed.\n\nThe job then fills the database again, unless you set `auto-compaction-retention` on every member. The quota has to hold the writes of two retention periods. The drill's 8 MiB allow only seconds, whereas a real cluster usually keeps minutes or hours.\n\nA member of real etcd serves no keys while it is being defragmented, which is why etcdctl does one member at a time. This project's server keeps serving.",
-			ZH: "一個定時任務不停地改寫`/reports/sales`這個很大的鍵。歷史版本從未清理過，舊值占滿了配額，於是觸發NOSPACE警報，所有put都被拒絕。把鍵刪掉並不釋放空間，只會新增一個revision。壓縮（compaction）才能騰出檔案內部的空間，碎片整理才能讓檔案變小，最後還要手動解除警報。\n\n警報一解除，這個任務又會把資料庫寫滿，所以要給每個成員加上`auto-compaction-retention`參數，並確保配額裝得下兩個保留期的寫入。演練的配額只有8 MiB，保留期只能按秒算；生產環境通常保留幾分鐘到幾小時。\n\n官方etcd的成員在碎片整理期間不處理讀寫，所以etcdctl是逐個成員整理的。本專案的服務端在整理期間仍可讀寫。",
+			EN: "A job kept overwriting the large key `/reports/sales`. Nothing compacted the history, so the old values filled the quota, and the NOSPACE alarm blocked all puts. Deleting a key only adds a revision. Compaction frees the space inside the file, defragmentation shrinks the file, and the alarm stays until it is disarmed.\n\nThe job then fills the database again, unless you set `auto-compaction-retention` on every member. The quota has to hold the writes of two retention periods. The drill's 8 MiB allow only seconds, whereas a real cluster usually keeps minutes or hours.\n\nA member of real etcd serves no keys while it is being defragmented, which is why the runbook does one member at a time. This project's server keeps serving.",
+			ZH: "一個定時任務不停地改寫`/reports/sales`這個很大的鍵。歷史版本從未清理過，舊值占滿了配額，於是觸發NOSPACE警報，所有put都被拒絕。把鍵刪掉並不釋放空間，只會新增一個revision。壓縮（compaction）才能騰出檔案內部的空間，碎片整理才能讓檔案變小，最後還要手動解除警報。\n\n警報一解除，這個任務又會把資料庫寫滿，所以要給每個成員加上`auto-compaction-retention`參數，並確保配額裝得下兩個保留期的寫入。演練的配額只有8 MiB，保留期只能按秒算；生產環境通常保留幾分鐘到幾小時。\n\n官方etcd的成員在碎片整理期間不處理讀寫，所以要逐個成員整理。本專案的服務端在整理期間仍可讀寫。",
 		},
 		Lesson: "ch06-storage",
 		Report: "https://github.com/etcd-io/etcd/issues/11309",
@@ -84,8 +84,8 @@ var All = []*Incident{
 			EN: "The others remember which entries m2 has confirmed, but m2 does not. It has to come back as a new member, with a new ID.",
 			ZH: "m2確認過哪些條目，其他成員還記得，它自己卻忘了。它必須換一個ID，作為新成員加入。",
 		}, {
-			EN: "Find its ID with `etcdctl member list`, and pass it to `etcdctl member remove`. Run `etcdctl member add m2 --peer-urls $PEER2 --learner`, and start m2 with an empty data directory. Then pass the new ID to `etcdctl member promote`.",
-			ZH: "用`etcdctl member list`查出它的ID，傳給`etcdctl member remove`。執行`etcdctl member add m2 --peer-urls $PEER2 --learner`，確保資料目錄是空的，再啟動m2。最後把新ID傳給`etcdctl member promote`。",
+			EN: "Follow “Replace a member” in the runbook. Save and compare the data of m1 and m3. Then type `. ./m2.env`, stop m2, remove it, add it as a learner, and promote it.",
+			ZH: "按維運手冊的「替換成員」操作。先保存並比較m1和m3的資料，再執行`. ./m2.env`，停掉m2，移除它，以Learner身分加入，最後提升。",
 		}},
 		Cause: lang.Text{
 			EN: "The host of m2 was given a new, empty disk. A member's ID stands for its log and its votes, so a member without them needs a new ID. Remove the old member before you add the new one. Otherwise only two of four members would be running, so etcd refuses with `unhealthy cluster`.\n\nThis project's server refuses to start empty under its old ID. Real etcd panics with `tocommit … is out of range`, or, if the leader has changed in the meantime, silently rejoins.",
@@ -126,18 +126,18 @@ var All = []*Incident{
 			ZH: "**EtcdNoMajority**：網店無法接單。機房有幾塊磁碟剛才出過故障，據說現在所有主機都能用了。",
 		},
 		Hints: [3]lang.Text{{
-			EN: "Find out which copies of the data are left, and how recent they are: `ls m?.etcd backups`, `etcdctl --endpoints $M3 endpoint status -w json` and `etcdutl snapshot status backups/last-night.db -w table`. If you have restarted m3, it no longer responds. Then stop it, and run the last command on `m3.etcd/member/snap/db`.",
-			ZH: "查清資料還剩哪幾份，各有多新：`ls m?.etcd backups`、`etcdctl --endpoints $M3 endpoint status -w json`和`etcdutl snapshot status backups/last-night.db -w table`。如果m3被重新啟動過，它就不再回應了。這時先停掉它，再對`m3.etcd/member/snap/db`執行最後那條命令。",
+			EN: "Find out which copies of the data are left, and how recent they are: `ls m?.etcd backups`, `etcdctl --endpoints $M3 endpoint status -w json` and `etcdutl snapshot status backups/last-night.db -w table`. If you have restarted m3, it no longer responds. Then follow “Save” and “Open a saved copy” in the runbook.",
+			ZH: "查清資料還剩哪幾份，各有多新：`ls m?.etcd backups`、`etcdctl --endpoints $M3 endpoint status -w json`和`etcdutl snapshot status backups/last-night.db -w table`。如果m3被重新啟動過，它就不再回應了。這時按維運手冊的「保存」和「打開副本」操作。",
 		}, {
-			EN: "m3 has newer data than the backup. But it cannot remove the other two members, because that takes a majority too. One setting lets it drop them without asking.",
-			ZH: "m3的資料比備份新。可是移除成員也需要多數派，它自己做不到。有一個參數能讓它不經表決就去掉另外兩個成員。",
+			EN: "m3 has newer data than the backup. But it cannot remove the other two members, because that takes a majority too. So you need a new cluster. How can you get m3's data into it, without changing the only good copy?",
+			ZH: "m3的資料比備份新。可是移除成員也需要多數派，它自己做不到。所以只能組建新叢集。怎樣才能用上m3的資料，又不改動這僅存的一份？",
 		}, {
-			EN: "Add `force-new-cluster: true` to `m3.yml`, restart m3, and remove that line again. Then add m1 and m2, one at a time. Before you start each one, copy the member list that `member add` prints into `initial-cluster` in its file.",
-			ZH: "在`m3.yml`裡加上`force-new-cluster: true`，重新啟動m3，隨即刪掉這一行。然後逐個加入m1和m2。啟動每個成員之前，把`member add`輸出的成員名單填到它的`initial-cluster`裡。",
+			EN: "Follow “Rebuild the cluster” in the runbook. Type `. ./m3.env`, copy the directory of m3, and open the copy in a scratch member, which sets `SNAPSHOT`. Close that member, and prepare the snapshot once. Then set the old data aside and restore on each member, and start all three.",
+			ZH: "按維運手冊的「重建叢集」操作。執行`. ./m3.env`，複製m3的資料目錄，用臨時成員打開副本，這一步會設好`SNAPSHOT`。關掉臨時成員，執行一次第3步。然後在每個成員上挪走舊資料並恢復快照，最後啟動三個成員。",
 		}},
 		Cause: lang.Text{
-			EN: "m1 and m2 lost their disks, and m3 alone is not a majority. `force-new-cluster` turns the survivor into a cluster of one, with whatever it has. Here m3 had every write. A survivor may lack the last few, and then every client that watches must be restarted. But last night's backup lacks all of today's writes. Outside a drill, make sure first that the other members can never come back, or you will have two clusters.\n\nReal etcd also drops any entries that the survivor has received, but does not know to be committed. This project's server keeps them.",
-			ZH: "m1和m2的磁碟沒了，只剩m3，湊不成多數派。`force-new-cluster`讓倖存者帶著現有的資料自成叢集。這一次，m3上的資料是完整的。倖存者也可能缺少最後幾次寫入，那就得重新啟動所有用到watch的客戶端；而恢復昨晚的備份會丟掉今天的全部寫入。在生產環境中，要先確保另外兩個成員再也不會回來，否則會出現兩個叢集。\n\n對於倖存者已收到、但不確定是否已提交的條目，官方etcd會丟棄，本專案的服務端則會保留。",
+			EN: "m1 and m2 lost their disks, and m3 alone is not a majority. The cluster has to be rebuilt from the best copy. A database file lacks the last writes of the log, so the snapshot comes from a scratch member, which replays a copy of that log. Here m3 had every write. A survivor may lack the last few, which is why the rebuild raises the revision. But last night's backup lacks all of today's writes. Outside a drill, make sure first that the old members are off and will stay off, or you will have two clusters.\n\nUse `force-new-cluster` only for the scratch member. On a real member, it rewrites your best copy, and if the others were only cut off, they exit as removed when the network heals. With that flag, real etcd also drops any entries that the survivor has received, but does not know to be committed. This project's server keeps them.",
+			ZH: "m1和m2的磁碟沒了，只剩m3，湊不成多數派。這時要用最好的一份資料重建叢集。資料庫檔案缺少日誌裡最後的幾次寫入，所以要讓臨時成員在副本上重放日誌，再從它那裡取得快照。這一次，m3上的資料是完整的。倖存者也可能缺少最後幾次寫入，所以重建時要調大revision；而恢復昨晚的備份會丟掉今天的全部寫入。在生產環境中，要先確保舊成員都已停止，而且不會再啟動，否則會出現兩個叢集。\n\n`force-new-cluster`只能用在臨時成員上。用在真正的成員上，會改寫最好的那份資料；如果其他成員只是斷了網，網路恢復後，它們還會以為自己已被移除而退出。加上這個參數後，對於倖存者已收到、但不確定是否已提交的條目，官方etcd會丟棄，本專案的服務端則會保留。",
 		},
 		Lesson: "ch02-raft",
 		Report: "https://github.com/etcd-io/etcd/issues/3329",
@@ -156,8 +156,8 @@ var All = []*Incident{
 			EN: "Each member needs its own data directory, restored from the same backup. The shop's watch has already seen revisions that the backup does not have. What will it wait for? Read `etcdutl snapshot restore --help`.",
 			ZH: "每個成員都要從同一份備份恢復出自己的資料目錄。網店的watch見過的revision比備份裡的更大，它接下來會等什麼？看看`etcdutl snapshot restore --help`。",
 		}, {
-			EN: "Remove the empty data directories. For m1, run `etcdutl snapshot restore backups/last-night.db --name m1 --data-dir m1.etcd --initial-cluster $CLUSTER --initial-advertise-peer-urls $PEER1 --bump-revision 1000000 --mark-compacted`. Do the same for m2 and m3, and start all three.",
-			ZH: "刪掉空的資料目錄。對m1執行`etcdutl snapshot restore backups/last-night.db --name m1 --data-dir m1.etcd --initial-cluster $CLUSTER --initial-advertise-peer-urls $PEER1 --bump-revision 1000000 --mark-compacted`。m2和m3照做，然後啟動三個成員。",
+			EN: "Follow “Rebuild the cluster” in the runbook, with `SNAPSHOT=backups/last-night.db`. Run step 3 once. Run step 4 after `. ./m1.env`, and likewise for m2 and m3. Then start all three.",
+			ZH: "設定`SNAPSHOT=backups/last-night.db`，按維運手冊的「重建叢集」操作。第3步只做一次。執行`. ./m1.env`之後做第4步，m2和m3照做，然後啟動三個成員。",
 		}},
 		Cause: lang.Text{
 			EN: "The script erased all three data directories, so everything after last night's backup is gone. That includes this morning's prices, so the shop is charging yesterday's.\n\nA plain restore also takes the revision back. A client that is still watching then resumes at a revision that the cluster has not reached again, and silently misses every change before it. With `--bump-revision` and `--mark-compacted`, its watch fails instead, and it reads its keys again. Restarting every client works too.",
@@ -180,8 +180,8 @@ var All = []*Incident{
 			EN: "Until the history is compacted, you can read any key as it was at an earlier revision. Add `-w fields` to the watch to see the revision of each change.",
 			ZH: "只要歷史還沒壓縮，就能讀到任何一個鍵在過去某個revision的值。給watch加上`-w fields`，可以看到每次變化的revision。",
 		}, {
-			EN: "Subtract one from the `ModRevision` of the deletion, and pass it to `etcdctl get /shop/prices/ --prefix --rev`. Write each price back with `etcdctl put`.",
-			ZH: "把刪除事件的`ModRevision`減一，傳給`etcdctl get /shop/prices/ --prefix --rev`，再用`etcdctl put`把每個價格寫回去。",
+			EN: "Follow “Deleted keys” in the runbook. Take a snapshot, and list the deleted prices with `undelete --endpoints $ME --prefix /shop/prices/`. Then add `--write` to put them back.",
+			ZH: "按維運手冊的「誤刪了鍵」操作。先保存快照，用`undelete --endpoints $ME --prefix /shop/prices/`列出被刪的價格，再加上`--write`把它們寫回去。",
 		}},
 		Cause: lang.Text{
 			EN: "Somebody ran `etcdctl del /shop/prices/ --prefix` on the wrong cluster. A deletion only adds a revision, so the old values stay readable until the next compaction. Restoring the backup would also bring prices back, but yesterday's, and it would undo all of today's orders. This cluster is never compacted, but most are, and Kubernetes does so every five minutes. So start with `etcdctl snapshot save`, which preserves the history.",
@@ -204,8 +204,8 @@ var All = []*Incident{
 			EN: "Run `openssl x509 -noout -enddate -in pki/m1.crt`. The CA in the same folder is still valid, and its key is there too.",
 			ZH: "執行`openssl x509 -noout -enddate -in pki/m1.crt`。同一個目錄裡的CA還沒過期，它的私鑰也在。",
 		}, {
-			EN: "In `pki`, run `echo subjectAltName=IP:127.0.0.1 >ext`, and then for each member `openssl req -new -key m1.key -subj /CN=m1 | openssl x509 -req -CA ca.crt -CAkey ca.key -CAcreateserial -sha256 -days 365 -extfile ext -out m1.crt`. The members need no restart.",
-			ZH: "在`pki`裡先執行`echo subjectAltName=IP:127.0.0.1 >ext`，再為每個成員執行`openssl req -new -key m1.key -subj /CN=m1 | openssl x509 -req -CA ca.crt -CAkey ca.key -CAcreateserial -sha256 -days 365 -extfile ext -out m1.crt`。成員不需要重新啟動。",
+			EN: "Type `cd pki` and `. ../m1.env`, and paste the first block of “Renew the certificates” in the runbook. Do the same with `. ../m2.env` and `. ../m3.env`. The members need no restart.",
+			ZH: "執行`cd pki`和`. ../m1.env`，再執行維運手冊「更新憑證」的第一段命令。然後換成`. ../m2.env`和`. ../m3.env`，各做一遍。成員不需要重新啟動。",
 		}},
 		Cause: lang.Text{
 			EN: "The certificates of the client ports expired nine hours ago. A certificate is checked only when a connection is opened, so the shop kept working until its restart. etcd reads the files again for each new connection, so renewing them is enough. Turning off verification would help only the shop, which would then trust anyone who claims to be etcd. Monitor the expiry date, because nothing else warns you.",
@@ -225,15 +225,15 @@ var All = []*Incident{
 			EN: "Look at `grep tea shop.log`, and then ask each member separately for `/shop/prices/tea`.",
 			ZH: "先看`grep tea shop.log`，再分別向每個成員查詢`/shop/prices/tea`。",
 		}, {
-			EN: "Raft keeps the logs the same, but never compares the databases, so being the leader does not make a member right. Pass the same `--rev` to `etcdctl --endpoints $ALL endpoint hashkv`, and see which two agree.",
-			ZH: "Raft只保證日誌一致，從不比較資料庫，所以Leader的資料未必就是對的。給`etcdctl --endpoints $ALL endpoint hashkv`指定一個`--rev`，看哪兩個成員一致。",
+			EN: "Raft keeps the logs the same, but never compares the databases, so being the leader does not make a member right. Stop the shop, and follow “Inconsistent data” in the runbook. Two equal hashes are not proof, so which keys differ, and what did this morning's orders pay?",
+			ZH: "Raft只保證日誌一致，從不比較資料庫，所以Leader的資料未必就是對的。停掉網店，按維運手冊的「資料不一致」操作。兩個雜湊值相同還不能下結論：哪些鍵有差異？今早的訂單又是按什麼價格成交的？",
 		}, {
-			EN: "Replace the member that differs from the other two: remove it, move its data directory aside, add it as a learner, start it, and promote it. Use `--endpoints` to send these commands to a good member.",
-			ZH: "替換那個與眾不同的成員：移除它，挪走它的資料目錄，以Learner身分加入，啟動，再提升。這些命令要用`--endpoints`發給正常的成員。",
+			EN: "Tea costs 98.00, so m2 and m3 are right. Once you have saved all three copies, type `. ./m1.env`, and follow “Replace a member” in the runbook. Then start the shop again.",
+			ZH: "茶葉的價格是98.00，所以m2和m3是對的。三份資料都保存好之後，執行`. ./m1.env`，按維運手冊的「替換成員」操作，最後啟動網店。",
 		}},
 		Cause: lang.Text{
-			EN: "One bit flipped in the database file of m1, and turned 98.00 into 18.00. The database has no checksums for its values, and even a linearizable read is served from the member's own copy. m1 was also the leader, so a replacement for m2 or m3 would have copied its damaged database. Writing the price again fixes that one key, but other keys could be damaged too.\n\netcd can compare its members' data and raise the CORRUPT alarm, but those checks are off by default. This drill runs without them, and `final/deploy/etcd.yml` turns them on. Even then, start by comparing the hashes at one revision, because **the alarm can name the wrong member.** Here, etcd 3.7 would blame a healthy follower for differing from the leader, and 3.4 would name nobody. Likewise, the check at startup can make a healthy member exit.",
-			ZH: "m1的資料庫檔案裡有一個位元翻轉了，98.00變成了18.00。資料庫不給值做校驗，而即使是線性一致讀，讀的也是成員自己的那份資料。m1偏偏又是Leader，如果誤換了m2或m3，新成員就會複製它那份損壞的資料庫。把價格重寫一遍只能修好這一個鍵，別的鍵也可能壞了。\n\netcd能比較各成員的資料並發出CORRUPT警報，但這些檢查預設是關閉的。本演練沒有啟用它們，`final/deploy/etcd.yml`則啟用了。即使有警報，也要先在同一個revision上比較雜湊值，因為**警報指出的成員未必是壞的**。遇到這次事故，etcd 3.7會指出一個正常的Follower，只因為它和Leader不同；3.4則不指明任何成員。啟動時的檢查也一樣，退出的可能是正常的成員。",
+			EN: "One bit flipped in the database file of m1, and turned 98.00 into 18.00. The database has no checksums for its values, and even a linearizable read is served from the member's own copy. m1 was also the leader, so a replacement for m2 or m3 would have copied its damaged database. Writing the price again fixes that one key, but other keys could be damaged too.\n\netcd can compare its members' data and raise the CORRUPT alarm, but those checks are off by default. This drill runs without them, and `final/deploy/etcd.yml` turns them on. Even then, start by saving every copy and comparing them, because **the alarm can name the wrong member.** Here, etcd 3.7 would blame a healthy follower for differing from the leader, and 3.4 would name nobody. Likewise, the check at startup can make a healthy member exit.",
+			ZH: "m1的資料庫檔案裡有一個位元翻轉了，98.00變成了18.00。資料庫不給值做校驗，而即使是線性一致讀，讀的也是成員自己的那份資料。m1偏偏又是Leader，如果誤換了m2或m3，新成員就會複製它那份損壞的資料庫。把價格重寫一遍只能修好這一個鍵，別的鍵也可能壞了。\n\netcd能比較各成員的資料並發出CORRUPT警報，但這些檢查預設是關閉的。本演練沒有啟用它們，`final/deploy/etcd.yml`則啟用了。即使有警報，也要先保存每一份資料，再作比較，因為**警報指出的成員未必是壞的**。遇到這次事故，etcd 3.7會指出一個正常的Follower，只因為它和Leader不同；3.4則不指明任何成員。啟動時的檢查也一樣，退出的可能是正常的成員。",
 		},
 		Lesson: "ch07-server",
 		Report: "https://github.com/etcd-io/etcd/issues/12535",

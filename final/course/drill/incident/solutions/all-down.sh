@@ -1,13 +1,27 @@
-# Restore the same backup for every member. Raise the revision above any that a client has
-# seen, and mark it as compacted, so that every watch fails and its client starts over.
-systemctl stop m1 m2 m3
-restore() {
-  mv $1.etcd $1.old
-  etcdutl snapshot restore backups/last-night.db --name $1 --data-dir $1.etcd \
-    --initial-advertise-peer-urls $2 --initial-cluster $CLUSTER --initial-cluster-token restored \
-    --bump-revision 1000000 --mark-compacted
-}
-restore m1 $PEER1
-restore m2 $PEER2
-restore m3 $PEER3
-systemctl start m1 m2 m3
+# Make sure that no old member is running.
+for m in m1 m2 m3; do
+  . ./$m.env
+  systemctl disable --now $UNIT
+done
+
+# The backup is the only copy. Raise its revision above any that a client has seen, and mark
+# it as compacted, so that every watch fails and its client starts over.
+SNAPSHOT=backups/last-night.db
+cp $SNAPSHOT rebuild.db && etcdutl snapshot status rebuild.db -w table
+OLD=$(etcdutl snapshot status rebuild.db -w fields | sed -n 's/^"Revision" : //p')
+echo $(($(date +%s) * 1000000 - OLD)) >rebuild.bump
+
+# Restore the same file for every member. Where the disk is empty, mv finds nothing to move.
+for m in m1 m2 m3; do
+  . ./$m.env
+  systemctl disable --now $UNIT && mv $DATA/member $NAME-$(date +%Y%m%d-%H%M%S)-old || true
+  rm -rf $DATA/new
+  etcdutl snapshot restore rebuild.db --data-dir $DATA/new --name $NAME --initial-advertise-peer-urls $PEER \
+    --initial-cluster $CLUSTER --initial-cluster-token "$(cat rebuild.db rebuild.bump | cksum)" \
+    --bump-revision "$(cat rebuild.bump)" --mark-compacted &&
+    mv $DATA/new/member $DATA && rmdir $DATA/new && ls $DATA/member
+done
+for m in m1 m2 m3; do
+  . ./$m.env
+  ls $DATA/member/wal && systemctl enable --now --no-block $UNIT
+done

@@ -1,7 +1,11 @@
-# Sign a new certificate for each member's key. The members read it at the next connection.
-echo subjectAltName=IP:127.0.0.1 >pki/ext
+# Sign a new certificate for each member. The members read it at the next connection.
+cd pki
 for m in m1 m2 m3; do
-  openssl req -new -key pki/$m.key -subj /CN=$m |
-    openssl x509 -req -CA pki/ca.crt -CAkey pki/ca.key -CAcreateserial -sha256 -days 365 \
-      -extfile pki/ext -out pki/$m.crt
+  . ../$m.env
+  printf 'subjectAltName=IP:%s,IP:127.0.0.1\nextendedKeyUsage=serverAuth,clientAuth\n' $IP >extensions
+  for owner in $NAME root; do
+    openssl req -newkey rsa:2048 -nodes -keyout $owner.key -subj /CN=$owner |
+      openssl x509 -req -CA ca.crt -CAkey ca.key -CAcreateserial -sha256 -days 365 -extfile extensions -out $owner.crt
+  done
 done
+cd ..

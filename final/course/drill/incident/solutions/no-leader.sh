@@ -1,18 +1,39 @@
-# Make sure that the lost members stay down, and restart the survivor as a cluster of one.
-systemctl stop m1 m2 m3
-cp m3.yml m3.yml.old
-echo 'force-new-cluster: true' >>m3.yml
-systemctl start m3
-until etcdctl --endpoints $M3 endpoint health; do sleep 1; done
-mv m3.yml.old m3.yml
+# The disks of m1 and m2 are empty, so the majority cannot return. Stop all three members.
+for m in m1 m2 m3; do
+  . ./$m.env
+  systemctl disable --now $UNIT
+done
 
-# Add the others one at a time. Each needs the member list as it is when it joins.
-join() {
-  until etcdctl --endpoints $M3 member add $1 --peer-urls $2 --learner; do sleep 1; done
-  sed -i.old "s|^initial-cluster: .*|initial-cluster: $3|" $1.yml
-  systemctl start $1
-  ID=$(etcdctl --endpoints $M3 member list | grep $2 | cut -d, -f1)
-  until etcdctl --endpoints $M3 member promote $ID; do sleep 1; done
-}
-join m1 $PEER1 m1=$PEER1,m3=$PEER3
-join m2 $PEER2 $CLUSTER
+# Save the survivor's directory, and take a snapshot from a scratch member that runs on a copy.
+. ./m3.env
+COPY=$NAME-$(date +%Y%m%d-%H%M%S)
+systemctl disable --now $UNIT && cp -Rp $DATA/member $COPY && echo $COPY
+mkdir scratch && cp -R $COPY scratch/member
+etcd --data-dir scratch --force-new-cluster --listen-peer-urls unix://scratch:0 \
+  --listen-client-urls $SCRATCH --advertise-client-urls $SCRATCH >scratch.log 2>&1 &
+echo $! >>scratch.pid
+SNAPSHOT=opened-$NAME-$(date +%Y%m%d-%H%M%S).db
+etcdctl --endpoints $SCRATCH --dial-timeout 30s --command-timeout 30s get any &&
+  etcdctl --endpoints $SCRATCH --command-timeout 5m snapshot save $SNAPSHOT
+kill -9 $(cat scratch.pid)
+rm -rf scratch scratch.pid scratch:0
+
+# That snapshot has today's orders, which the backup lacks, so rebuild the cluster from it.
+cp $SNAPSHOT rebuild.db && etcdutl snapshot status rebuild.db -w table
+OLD=$(etcdutl snapshot status rebuild.db -w fields | sed -n 's/^"Revision" : //p')
+echo $(($(date +%s) * 1000000 - OLD)) >rebuild.bump
+
+# Restore the same file for every member. Where the disk is empty, mv finds nothing to move.
+for m in m1 m2 m3; do
+  . ./$m.env
+  systemctl disable --now $UNIT && mv $DATA/member $NAME-$(date +%Y%m%d-%H%M%S)-old || true
+  rm -rf $DATA/new
+  etcdutl snapshot restore rebuild.db --data-dir $DATA/new --name $NAME --initial-advertise-peer-urls $PEER \
+    --initial-cluster $CLUSTER --initial-cluster-token "$(cat rebuild.db rebuild.bump | cksum)" \
+    --bump-revision "$(cat rebuild.bump)" --mark-compacted &&
+    mv $DATA/new/member $DATA && rmdir $DATA/new && ls $DATA/member
+done
+for m in m1 m2 m3; do
+  . ./$m.env
+  ls $DATA/member/wal && systemctl enable --now --no-block $UNIT
+done

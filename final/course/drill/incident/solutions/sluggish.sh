@@ -1,6 +1,7 @@
 # Move the write-ahead log back to the local disk. The member keeps its log, and therefore
 # its ID, so it does not have to be replaced. The other two keep serving in the meantime.
-systemctl stop m1
-mv mnt/nfs/wal m1.etcd/member/wal
-sed -i.old '/^wal-dir:/d' m1.yml
-systemctl start m1
+. ./m1.env
+systemctl disable --now $UNIT
+mv mnt/nfs/wal $DATA/member/wal
+sed -i.old '/^wal-dir:/d' $CONFIG
+ls $DATA/member/wal && systemctl enable --now --no-block $UNIT

@@ -1,17 +1,20 @@
-# Discard the history.
-REVISION=$(etcdctl --endpoints $M1 get any -w fields | sed -n 's/^"Revision" : //p')
-etcdctl --endpoints $M1 compaction --physical $REVISION
+# Save the history, and then discard it.
+COPY=$NAME-$(date +%Y%m%d-%H%M%S).db
+etcdctl --endpoints $ME endpoint status && etcdctl --endpoints $ME --command-timeout 5m snapshot save $COPY
+REV=$(etcdctl --endpoints $ME get any -w fields | sed -n 's/^"Revision" : //p')
+etcdctl --endpoints $ME --command-timeout 1m compaction --physical $REV
 
-# Keep it from piling up again. The quota has to hold the writes of two retention periods.
+# On one member at a time, keep the history from piling up again, and shrink the file. The
+# quota has to hold the writes of two retention periods.
 for m in m1 m2 m3; do
-  echo 'auto-compaction-mode: periodic' >>$m.yml
-  echo 'auto-compaction-retention: 5s' >>$m.yml
-  systemctl restart $m
-  for url in $M1 $M2 $M3; do
-    until etcdctl --endpoints $url get any; do sleep 1; done
-  done
+  . ./$m.env
+  echo 'auto-compaction-mode: periodic' >>$CONFIG
+  echo 'auto-compaction-retention: 5s' >>$CONFIG
+  systemctl restart $UNIT
+  until
+    etcdctl --endpoints $ME endpoint status && etcdctl --endpoints $ME --command-timeout 5m defrag
+  do sleep 1; done
 done
 
-# Shrink the files, and only then clear the alarm.
-etcdctl --endpoints $ALL --command-timeout 1m defrag
-etcdctl --endpoints $M1 alarm disarm
+# Only then clear the alarm.
+until etcdctl --endpoints $ME alarm disarm; do sleep 1; done

@@ -1,27 +1,41 @@
-# Compare the hashes at one revision. Trust them, and not a CORRUPT alarm, which can name
-# a healthy member. The get waits until the member has reached that revision.
-REVISION=$(etcdctl --endpoints $M2 get any -w fields | sed -n 's/^"Revision" : //p')
-hash_of() {
-  etcdctl --endpoints $1 get any >/dev/null
-  etcdctl --endpoints $1 endpoint hashkv --rev $REVISION | cut -d, -f2
-}
-HASH1=$(hash_of $M1) HASH2=$(hash_of $M2) HASH3=$(hash_of $M3)
-echo "m1:$HASH1 m2:$HASH2 m3:$HASH3"
+# Stop the writes, save every copy, and compare the hashes and the keys.
+systemctl stop shop
+for m in m1 m2 m3; do
+  . ./$m.env
+  COPY=$NAME-$(date +%Y%m%d-%H%M%S).db
+  etcdctl --endpoints $ME endpoint status && etcdctl --endpoints $ME --command-timeout 5m snapshot save $COPY
+  URL=$ME FILE=$m.txt
+  etcdctl --endpoints $URL get '' --prefix --consistency s -w fields | grep -E '^"(Key|Value)"' | paste - - >$FILE
+  wc -l $FILE
+done
+URLS=$ALL REV=0
+etcdctl --endpoints $URLS endpoint hashkv --rev $REV -w json |
+  grep -oE '"(Endpoint|revision|hash|compact_revision)":[^,}]*' | paste - - - -
+diff m2.txt m3.txt || true
+diff m1.txt m2.txt || true
 
-# Replace m1 only if the other two agree with each other, and not with m1.
-if [ "$HASH2" ] && [ "$HASH2" = "$HASH3" ] && [ "$HASH2" != "$HASH1" ]; then
-  # etcd refuses to change its members until they have been connected for a few seconds,
-  # which is why some commands are repeated.
-  id_of_m1() { etcdctl --endpoints $M2 member list | grep $PEER1 | cut -d, -f1; }
-  until etcdctl --endpoints $M2 member remove $(id_of_m1); do sleep 1; done
-  systemctl stop m1
-  mv m1.etcd m1.old
+# Read the output before you continue. Only m1 says that tea costs 18.00, and this morning's
+# orders in the same files say 98.00. So m1 is wrong, whichever member an alarm may name.
+. ./m1.env
+systemctl disable --now $UNIT && mv $DATA/member $NAME-$(date +%Y%m%d-%H%M%S)-old
 
-  # Add the new member as a learner, and give it a vote once it has caught up.
-  until etcdctl --endpoints $M2 member add m1 --peer-urls $PEER1 --learner; do sleep 1; done
-  systemctl start m1
-  until etcdctl --endpoints $M2 member promote $(id_of_m1); do sleep 1; done
+# Remove it, add it as a learner, and give it a vote once it has caught up. The loops are
+# there because etcd refuses such changes until its members have been connected for a while.
+until
+  ID=$(etcdctl --endpoints $OTHERS member list | grep "$PEER," | cut -d, -f1)
+  etcdctl --endpoints $OTHERS member remove $ID
+do sleep 1; done
+until
+  etcdctl --endpoints $OTHERS member add $NAME --peer-urls $PEER --learner && systemctl enable --now --no-block $UNIT
+do sleep 1; done
+until
+  LEADER=$(etcdctl --endpoints $OTHERS endpoint status | grep ', true, false,' | cut -d, -f1)
+  ID=$(etcdctl --endpoints $OTHERS member list | grep "$PEER," | cut -d, -f1)
+  etcdctl --endpoints "$LEADER" member promote $ID
+do sleep 1; done
 
-  # There is an alarm only if you have turned on the corruption check.
-  etcdctl --endpoints $M2 alarm disarm
-fi
+# The hashes now agree. There is an alarm only if you have turned on the corruption check.
+etcdctl --endpoints $URLS endpoint hashkv --rev $REV -w json |
+  grep -oE '"(Endpoint|revision|hash|compact_revision)":[^,}]*' | paste - - - -
+until etcdctl --endpoints $ME alarm disarm; do sleep 1; done
+systemctl start shop
