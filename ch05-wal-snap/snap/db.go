@@ -277,7 +277,7 @@ func (s *Snapshotter) RecoverDB(
 	if err != nil {
 		return false, fmt.Errorf("%s only has the writes up to index %d, "+
 			"but this member starts from the snapshot at %d; "+
-			"restore it from a backup, or remove it from the cluster and add it again with an empty data directory: %w",
+			"replace this member, or rebuild the cluster: %w",
 			filepath.Join(s.dir, name), consistentIndex, want, err)
 	}
 	if err := d.Install(name); err != nil {

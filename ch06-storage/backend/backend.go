@@ -225,7 +225,7 @@ func (b *backend) readConsistentIndex() error {
 	}
 	if len(value) != 8 {
 		return fmt.Errorf("backend: consistent index in %s has %d bytes (%x), want 8: "+
-			"the file is damaged, restore it from a snapshot", b.cfg.Path, len(value), value)
+			"the file is damaged; replace this member, or rebuild the cluster", b.cfg.Path, len(value), value)
 	}
 	b.batch.index = binary.BigEndian.Uint64(value)
 	b.consistentIndex.Store(b.batch.index)

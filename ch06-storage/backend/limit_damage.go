@@ -48,7 +48,7 @@ func checkPages(file io.ReaderAt, size int64) (fileInfo, error) {
 }
 
 func damaged(offset uint64, err error) error {
-	return fmt.Errorf("%w: at offset %d: %w; restore it from a snapshot or from another member", ErrDamaged, offset, err)
+	return fmt.Errorf("%w: at offset %d: %w; replace this member, or rebuild the cluster", ErrDamaged, offset, err)
 }
 
 // newestMeta returns the meta page that bbolt would use. Of the file's two meta pages, that is the

@@ -190,7 +190,7 @@ func TestDamageIsDescribed(t *testing.T) {
 			require.ErrorIs(t, err, ErrDamaged)
 			require.ErrorContains(t, err, path)
 			require.ErrorContains(t, err, c.want)
-			require.ErrorContains(t, err, "restore it from a snapshot")
+			require.ErrorContains(t, err, "replace this member")
 			requireUnchanged(t, path, image)
 		})
 	}

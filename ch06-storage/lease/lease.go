@@ -101,7 +101,7 @@ func (l *lease) persistTo(tx backend.BatchTx) {
 // below this server's minimum, the minimum is used instead.
 func (c *core) readRecord(k, v []byte) error {
 	damaged := func(what string) error {
-		return fmt.Errorf("lease: record of lease %x is damaged (%s): restore the member from a snapshot", k, what)
+		return fmt.Errorf("lease: record of lease %x is damaged (%s): replace this member", k, what)
 	}
 
 	if len(k) != 8 {

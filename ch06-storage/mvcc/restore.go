@@ -22,7 +22,7 @@ func (s *Store) requireBuckets() error {
 		there, missing = missing, there
 	}
 	if tx.UnsafeHasBucket(there) && !tx.UnsafeHasBucket(missing) {
-		return fmt.Errorf("%w: it has the bucket %s but not the bucket %s; restore it from a snapshot or from another member",
+		return fmt.Errorf("%w: it has the bucket %s but not the bucket %s; replace this member, or rebuild the cluster",
 			backend.ErrDamaged, there, missing)
 	}
 

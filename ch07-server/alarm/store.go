@@ -259,7 +259,7 @@ func readBucket(be backend.Backend) (alarms []*pb.AlarmMember, err error) {
 }
 
 func damaged(key []byte, reason error) error {
-	return fmt.Errorf("alarm: key %x in bucket %s is not an alarm: %w; the database is damaged, restore it from a snapshot",
+	return fmt.Errorf("alarm: key %x in bucket %s is not an alarm: %w; the database is damaged, so replace this member",
 		key, backend.BucketAlarm, reason)
 }
 

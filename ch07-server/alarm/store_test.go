@@ -258,7 +258,7 @@ func TestADamagedBucketIsRefused(t *testing.T) {
 			m.plant(key)
 			_, err := NewAlarmStore(quiet, m)
 			require.ErrorContains(t, err, "in bucket alarm is not an alarm")
-			require.ErrorContains(t, err, "restore it from a snapshot")
+			require.ErrorContains(t, err, "replace this member")
 			require.ErrorContains(t, m.Restore(), "is not an alarm")
 			require.Equal(t, []string{"NOSPACE of 5"}, show(m.Get(none)), "a failed Restore changes nothing")
 		})

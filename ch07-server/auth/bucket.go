@@ -74,7 +74,7 @@ func damaged(b backend.Bucket, key []byte, reason error) error {
 	if reason == nil {
 		return nil
 	}
-	return fmt.Errorf("auth: %q in bucket %s is damaged: %w; restore the database from a snapshot", key, b, reason)
+	return fmt.Errorf("auth: %q in bucket %s is damaged: %w; replace this member", key, b, reason)
 }
 
 // write stores the draft's changes in the database.

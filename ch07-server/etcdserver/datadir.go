@@ -178,7 +178,7 @@ func checkDatabaseIndex(consistentIndex uint64, sn raftpb.Snapshot) error {
 	}
 	return fmt.Errorf("the database holds entries up to index %d, but the snapshot includes all up to index %d, "+
 		"and the entries between them are no longer in the log: "+
-		"restore the data directory from a snapshot or a backup",
+		"replace this member, or rebuild the cluster",
 		consistentIndex, sn.Metadata.Index)
 }
 
@@ -197,11 +197,12 @@ func adviseOnLog(cfg *ServerConfig, err error) error {
 		truncate = fmt.Sprintf("if the power has just failed, keep a copy of the damaged file, "+
 			"run 'truncate -s %d %s', and start again. Failing that, ", damage.Offset, damage.File)
 	}
-	return fmt.Errorf("%w. Start the other members. If they have a majority, remove this one from the cluster "+
-		"and add it again with an empty data directory. If they cannot get one, or if this is the only member: %s"+
+	return fmt.Errorf("%w. Start the other members. If they have a majority, remove this one from the cluster, "+
+		"move its data aside, and add it again. If they cannot get one, or if this is the only member: %s"+
 		"its database holds everything but the last writes and the v2 keys, so run "+
 		"'etcdctl snapshot restore %s --skip-hash-check --data-dir NEW' with this member's --name and --initial-* flags. "+
-		"An older backup loses more",
+		"An older backup loses more, but another member may have a better copy, "+
+		"so first read 'Rebuild the cluster' in final/deploy/RUNBOOK.md",
 		err, truncate, filepath.Join(cfg.SnapDir(), backendName))
 }
 

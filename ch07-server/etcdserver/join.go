@@ -164,7 +164,7 @@ func findCluster(cfg *ServerConfig) (running *peerCluster, self *membership.Memb
 		return nil, nil, fmt.Errorf("cannot join the cluster: %w. "+
 			"Data directory %s has no data, so this member needs a running cluster that expects it. "+
 			"If it has lost its data, remove it from the cluster and add it again. "+
-			"If most members have lost theirs, recover from a surviving member or restore a backup. "+
+			"If most members have lost theirs, see 'Rebuild the cluster' in final/deploy/RUNBOOK.md. "+
 			"Use --initial-cluster-state=new only for a cluster that has never run", err, cfg.DataDir)
 	}
 

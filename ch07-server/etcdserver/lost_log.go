@@ -90,8 +90,8 @@ func lostLogError(cfg *ServerConfig, id, cluster ids.ID) error {
 		"but data directory %s has none of its data. "+
 		"If its data is elsewhere, set --data-dir to that directory. "+
 		"If it is lost, run 'etcdctl member remove %s' and 'etcdctl member add %s --peer-urls=%s' against another member, "+
-		"delete %s, and start with --initial-cluster-state=existing. "+
-		"If the cluster has no majority left, restart a member that still has its data with --force-new-cluster. "+
+		"move %s aside, and start with --initial-cluster-state=existing. "+
+		"If a majority cannot be started again, see 'Rebuild the cluster' in final/deploy/RUNBOOK.md. "+
 		"With --unsafe-rejoin-empty, this member rejoins without its data, and acknowledged writes may be lost",
 		id, cluster, cfg.DataDir, id, cfg.Name, strings.Join(cfg.InitialPeerURLsMap[cfg.Name], ","), remains)
 }

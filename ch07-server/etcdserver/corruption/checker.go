@@ -210,8 +210,8 @@ func (c *Checker) CheckBeforeServing(ctx context.Context, timeout time.Duration)
 	switch {
 	case findings[0].verdict == different:
 		return fmt.Errorf("found data inconsistency with peers: data directory %s differs from those of other members (%s). "+
-			"If a majority of the cluster has the same hash, remove this member and add it again with an empty "+
-			"directory. Otherwise, start any members that are down and try again, or restore a snapshot",
+			"This member may still be the one that is right. Before you discard anything, save every member's data, "+
+			"and compare the keys. See 'Inconsistent data' in final/deploy/RUNBOOK.md",
 			c.DataDir, list(findings))
 	case len(differ) > 0:
 		c.Log.Warn("the data of some members differs from that of the majority and of this member", "members", list(differ))
@@ -264,8 +264,8 @@ func (c *Checker) raiseAlarm(ctx context.Context, id ids.ID, findings []finding)
 	}
 
 	c.Log.Error("members hold different data: keys cannot be written until the alarm CORRUPT is disarmed. "+
-		"First compare etcdctl endpoint hashkv --cluster --rev N. If a majority has the same hash, remove the other "+
-		"members and add them again with empty data directories. Otherwise, restore a snapshot",
+		"The suspect may be the one that is right. Before you discard anything, save every member's data, "+
+		"and compare the keys. See 'Inconsistent data' in final/deploy/RUNBOOK.md",
 		"suspect", id.String(), "members", list(findings))
 	_, err := c.Server.Alarm(ctx, &pb.AlarmRequest{
 		MemberID: uint64(id),

@@ -100,7 +100,8 @@ func serve(e *embed.Etcd, o *options, environ []string, stderr io.Writer) int {
 		case err := <-e.Err():
 			e.Close()
 			if errors.Is(err, etcdserver.ErrRemoved) {
-				lg.Warn("this member was removed from its cluster and is exiting; to add it again, delete its data directory first")
+				lg.Warn("this member was removed from its cluster and is exiting; keep its data, " +
+					"which may be the best copy, and move it aside before you add the member again")
 				return 0 // otherwise a service manager would keep restarting the process
 			}
 			o.log.reportEnd(lg, stderr, err)

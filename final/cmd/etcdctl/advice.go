@@ -76,12 +76,14 @@ var v2Usage = regexp.MustCompile(`^unknown (` +
 
 const startMajority = "start the other members: more than half of them must be running and able to reach each other"
 
-// compareHashes is the advice for the CORRUPT alarm. It does not rely on the member that the alarm
+// saveAndCompare is the advice for the CORRUPT alarm. It does not rely on the member that the alarm
 // names. etcd 3.4 names nobody, and later versions can name a healthy follower if the damaged member is
-// the leader. Replacing that follower would overwrite a good copy of the data with the leader's.
-const compareHashes = "a CORRUPT alarm may name a healthy member, or none → " +
-	"first compare etcdctl endpoint hashkv --cluster --rev N, with a revision from etcdctl endpoint status -w json. " +
-	"If a majority has the same hash, replace the other members. Otherwise, restore a backup"
+// the leader. Replacing that follower would overwrite a good copy of the data with the leader's. Nor does
+// it rely on a majority of hashes, because a follower may already have copied that leader.
+const saveAndCompare = "a CORRUPT alarm may name a healthy member, or none → " +
+	"stop the writers, and save every member's data. Then compare etcdctl endpoint hashkv --cluster --rev N, " +
+	"and the keys that differ, because members with equal hashes may share the same damage. " +
+	"See \"Inconsistent data\" in final/deploy/RUNBOOK.md"
 
 // knownErrors holds the advice for errors that can be recognized with [errors.Is].
 var knownErrors = []struct {
@@ -104,7 +106,7 @@ var knownErrors = []struct {
 	{rpctypes.ErrUnhealthy, "members must have been connected for 5 s before the membership can change: " +
 		"wait, or start those that are down"},
 	{rpctypes.ErrNoSpace, "etcdctl endpoint status prints the commands that free space and clear the alarm"},
-	{rpctypes.ErrCorrupt, compareHashes},
+	{rpctypes.ErrCorrupt, saveAndCompare},
 	{rpctypes.ErrUserEmpty, "authentication is on: --user=NAME"},
 	{rpctypes.ErrAuthFailed, "check the password for --user=NAME; root can set a new one: etcdctl user passwd NAME"},
 	{rpctypes.ErrRootUserNotExist, "etcdctl user add root, then try again"},

@@ -25,7 +25,7 @@ func (c *ctl) alarmCommand() *cobra.Command {
 					return err
 				}
 				if slices.ContainsFunc(r.Alarms, isCorrupt) {
-					c.hint(compareHashes)
+					c.hint(saveAndCompare)
 				}
 				return c.display.Alarm(r)
 			}),
@@ -75,7 +75,7 @@ func (e *alarmedError) hints() (lines []string) {
 			lines = append(lines, fmt.Sprintf("a database has reached --quota-backend-bytes, so writes are rejected → "+
 				"etcdctl compaction %d; etcdctl defrag --cluster; etcdctl alarm disarm", e.revision))
 		case pb.AlarmType_CORRUPT:
-			lines = append(lines, compareHashes)
+			lines = append(lines, saveAndCompare)
 		}
 	}
 	return lines

@@ -134,7 +134,7 @@ func TestARestoreCanRaiseTheRevision(t *testing.T) {
 }
 
 // etcd 3.4 raises the CORRUPT alarm for member 0, and later versions may raise it for a healthy member. Every
-// command that runs into the alarm must therefore advise comparing hashes, and not mention the member.
+// command that runs into the alarm must therefore advise saving and comparing, and not mention the member.
 func TestTheAdviceOnCorruptionDoesNotTrustTheAlarm(t *testing.T) {
 	for id, text := range map[uint64]string{0: "alarm:CORRUPT ", 0xbad: "memberID:2989 alarm:CORRUPT "} {
 		member := v3rpctest.Start(t)
@@ -151,7 +151,7 @@ func TestTheAdviceOnCorruptionDoesNotTrustTheAlarm(t *testing.T) {
 			"endpoint health": exitError, "put k v": exitError,
 		} {
 			stderr := warns(t, exit, append(strings.Fields(command), "--endpoints", member)...)
-			assert.Contains(t, stderr, "first compare etcdctl endpoint hashkv --cluster --rev", command)
+			assert.Contains(t, stderr, "save every member's data. Then compare etcdctl endpoint hashkv", command)
 			assert.NotContains(t, stderr, "bad", command)
 		}
 	}

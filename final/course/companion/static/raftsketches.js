@@ -128,7 +128,7 @@ function incidents(say) {
       isForced: true,
       callers: [ok, "", ok],
     },
-    alone: { disks: ["✕", "✕", say("orders", 400)], down: [0, 1], isForced: true },
+    alone: { disks: ["✕", "✕", say("orders", 400)], down: [0, 1], marked: [2] },
     suspects: { disks: thrice("tea=?"), leader: 0, marked: [0, 1, 2] },
     alarm: { disks: thrice("tea=?"), leader: 0, marked: [1], callers: ["", say("blamed")] },
     disagree: { disks: ["hash 7319", "hash 2054", "hash 2054"], leader: 0, wrong: [0] },
