@@ -53,7 +53,7 @@ func startControlPlane(t *testing.T, etcd string) apiServer {
 		"--service-account-issuer=test", "--service-account-key-file="+cert, "--service-account-signing-key-file="+key)
 	eventuallySucceeds(t, []string{"kubectl", "get", "--raw=/readyz"})
 	runInBackground(t, "kube-controller-manager", "--kubeconfig="+config, "--secure-port=0", "--leader-elect=false",
-		"--controllers=serviceaccount,statefulset,disruption,job,pvc-protection")
+		"--controllers=serviceaccount,statefulset,disruption,job,pvc-protection,garbagecollector")
 
 	pair, err := tls.LoadX509KeyPair(cert, key)
 	require.NoError(t, err)
@@ -168,8 +168,7 @@ func (k *kubelet) syncVolumes() {
 	for _, c := range list[claim](k.api, "persistentvolumeclaims") {
 		k.claims[c.Metadata.Name] = filepath.Join(k.volumes, c.Metadata.UID)
 		if c.Status.Phase != "Bound" {
-			path := "persistentvolumeclaims/" + c.Metadata.Name + "/status"
-			k.api.call(http.MethodPatch, path, `{"status": {"phase": "Bound"}}`)
+			k.provision(c)
 		}
 	}
 
@@ -181,6 +180,19 @@ func (k *kubelet) syncVolumes() {
 			require.NoError(k.t, os.Rename(filepath.Join(dir, "new"), filepath.Join(dir, name)))
 		}
 	}
+}
+
+// provision binds a claim to a new volume. As with most storage classes, the volume's reclaim policy is Delete.
+func (k *kubelet) provision(c claim) {
+	const volume = `{"metadata": {"name": %q}, "spec": {"hostPath": {"path": %q}, "capacity": {"storage": "64Gi"},
+		"accessModes": ["ReadWriteOnce"], "persistentVolumeReclaimPolicy": "Delete"}}`
+	global := k.api
+	global.url = strings.TrimSuffix(global.url, "namespaces/etcd/")
+	global.call(http.MethodPost, "persistentvolumes", fmt.Sprintf(volume, c.Metadata.UID, k.claims[c.Metadata.Name]))
+
+	path := "persistentvolumeclaims/" + c.Metadata.Name
+	k.api.call(http.MethodPatch, path, fmt.Sprintf(`{"spec": {"volumeName": %q}}`, c.Metadata.UID))
+	k.api.call(http.MethodPatch, path+"/status", `{"status": {"phase": "Bound"}}`)
 }
 
 type containerState struct {
@@ -237,8 +249,8 @@ func (k *kubelet) report(name, phase string, ready bool) {
 	if ready {
 		condition = "True"
 	}
-	status := fmt.Sprintf(`{"status": {"phase": %q, "conditions": [{"type": "Ready", "status": %q}]}}`, phase, condition)
-	k.api.call(http.MethodPatch, "pods/"+name+"/status", status)
+	const status = `{"status": {"phase": %q, "conditions": [{"type": "Ready", "status": %q}]}}`
+	k.api.call(http.MethodPatch, "pods/"+name+"/status", fmt.Sprintf(status, phase, condition))
 }
 
 // passes reports whether the container with this process ID passes a probe. It does if the probe is not set.

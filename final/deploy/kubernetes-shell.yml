@@ -1,8 +1,8 @@
-# A temporary pod with a shell, which the members' image does not have. The function on_volume in
-# KUBERNETES.md fills in the name of a claim, runs one command on that volume, and deletes the pod again.
+# A temporary pod with a shell, which the members' image does not have. KUBERNETES.md fills in the
+# name of a claim, and uses the pod to copy files from and to that volume.
 apiVersion: v1
 kind: Pod
-metadata: {name: shell, namespace: etcd}
+metadata: {name: shell-CLAIM, namespace: etcd, labels: {app: shell}}
 spec:
   terminationGracePeriodSeconds: 1 # as the first process of a container, sleep ignores SIGTERM
   automountServiceAccountToken: false

@@ -82,7 +82,7 @@ spec:
             - --auto-compaction-retention=1h
             - --pre-vote
             - --experimental-initial-corrupt-check
-            - --experimental-corrupt-check-time=10m
+            - --experimental-corrupt-check-time=4h
             - --cert-file=/tls/tls.crt
             - --key-file=/tls/tls.key
             - --trusted-ca-file=/tls/ca.crt

@@ -39,12 +39,6 @@ func (p pages) block(name string) string {
 
 func (p pages) requireAllUsed() { require.Empty(p.t, p.unused, "these blocks were never run") }
 
-// The key "first" has firstValue, until damage changes it in one member's database.
-const (
-	firstValue   = "must-be-kept"
-	damagedValue = "XXXX-be-kept"
-)
-
 // damage returns a script that overwrites the start of a value in a database file with XXXX. It writes in place, so
 // a member that is running sees the change too.
 func damage(database, value string) string {
@@ -55,35 +49,3 @@ func damage(database, value string) string {
 
 // printRevision is a filter that extracts the revision from the output of "etcdctl -w fields".
 const printRevision = `awk '/^"Revision"/ {print $3}'`
-
-// The following functions return scripts for the tests of "Deleted keys". The argument is the command that runs
-// etcdctl with its standard input.
-
-// writeKeysToDelete writes awkward keys and values below "shop/deleted/", a key that will be changed, and a lock.
-func writeKeysToDelete(ctl string) string {
-	return fmt.Sprintf(`set -e
-		%[1]s put shop/changed old
-		%[1]s put shop/lock owner --lease $(%[1]s lease grant 3600 | cut -d' ' -f2)
-		%[1]s put shop/deleted/empty ''
-		%[1]s put -- shop/deleted/flag --lease=1
-		%[1]s put $'shop/deleted/a "b") (\'c\'\n\\\xff' ' $(false) %%s 茶  '
-		printf "$(printf '\\%%o' {0..255})\n\n" | %[1]s put shop/deleted/every-byte
-		head -c 200000 /dev/zero | %[1]s put shop/deleted/longer-than-an-argument`, ctl)
-}
-
-// deleteKeys deletes all keys that writeKeysToDelete has written, except for one, which it changes.
-func deleteKeys(ctl string) string {
-	return fmt.Sprintf("%[1]s del shop/deleted/ --prefix && %[1]s del shop/lock && %[1]s put shop/changed new", ctl)
-}
-
-// printDeletedKeys prints the keys that have to come back, with a checksum of their values.
-func printDeletedKeys(ctl string) string {
-	return fmt.Sprintf("%[1]s get shop/deleted/ --prefix --keys-only; %[1]s get shop/deleted/ --prefix | cksum", ctl)
-}
-
-// requireSkipped checks that the block "undelete" has listed the two keys that must not come back.
-func requireSkipped(t *testing.T, output string) {
-	t.Helper()
-	require.Contains(t, output, `skipped, exists: "shop/changed"`)
-	require.Contains(t, output, `skipped, had a lease: "shop/lock"`)
-}
