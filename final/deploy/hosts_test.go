@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"testing"
 
@@ -58,6 +59,17 @@ func newRunbook(t *testing.T, s server) *runbook {
 }
 
 func (r *runbook) proc(n int) string { return filepath.Join(r.hosts, fmt.Sprint("10.0.0.", n)) }
+
+// missingIn34 matches the flags that the page says to leave out on etcd 3.4.
+var missingIn34 = regexp.MustCompile(`--bump-revision .* --mark-compacted|--consistency s # 3\.4.*`)
+
+// block returns the commands of a block, for the tools of the server under test.
+func (r *runbook) block(name string) string {
+	if r.server == etcd34 {
+		return missingIn34.ReplaceAllString(r.pages.block(name), "")
+	}
+	return r.pages.block(name)
+}
 
 // path returns the path at which the test finds a file of host n.
 func (r *runbook) path(n int, file string) string { return r.proc(n) + "/root" + file }

@@ -105,7 +105,7 @@ func (o *operator) backUp() {
 func (o *operator) deletedKeys() {
 	undelete := "PREFIX=shop/\n" + strings.TrimSpace(o.linked.block("undelete"))
 	o.ctl("del shop/ --prefix")
-	o.await("KEY=shop/a REV=1\ntimeout 3 " + strings.TrimSpace(o.linked.block("history")) + " | grep DELETE")
+	o.await("URL=$ME KEY=shop/a REV=1\ntimeout 3 " + strings.TrimSpace(o.linked.block("history")) + " | grep DELETE")
 	o.follow("put", "KEY=shop/a VALUE=1")
 	o.sh(undelete + " --write")
 	require.Equal(o.t, "1\n2", o.ctl("get shop/ --prefix --print-value-only"))
@@ -255,7 +255,7 @@ func (o *operator) rebuild(snapshot string) {
 // open starts a scratch member on a saved copy, and returns the name of its snapshot.
 func (o *operator) open(how, saved string) string {
 	o.follow(how, "COPY="+saved)
-	return regexp.MustCompile(`opened-\S+\.db`).FindString(o.follow("scratch", ""))
+	return regexp.MustCompile(`opened-\S+\.db`).FindString(o.follow("scratch", "COPY="+saved))
 }
 
 func (o *operator) savedKeys(how, saved string) string {

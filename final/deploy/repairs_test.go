@@ -24,8 +24,8 @@ func (r *runbook) save(n int, how string) string {
 // that prepares its directory.
 func (r *runbook) open(n int, how, saved string) string {
 	r.t.Helper()
-	r.with(n, "COPY="+saved, how)
-	return r.sh(n, "{\n"+r.block("scratch")+"} >&2; ls $SNAPSHOT || { tail scratch.log >&2; false; }")
+	blocks := r.block(how) + r.block("scratch")
+	return r.sh(n, "COPY="+saved+"; {\n"+blocks+"} >&2; ls $SNAPSHOT || { tail scratch.log >&2; false; }")
 }
 
 // inspect opens a saved copy, lists its keys, and closes it again. That must not change the saved copy.
@@ -101,12 +101,8 @@ func (r *runbook) rebuild(n int, snapshot string) {
 
 func (r *runbook) restore(n int) {
 	r.t.Helper()
-	block := r.block("restore")
-	if r.server == etcd34 {
-		block = regexp.MustCompile(`--bump-revision .* --mark-compacted`).ReplaceAllString(block, "")
-	}
 	r.setAside(n)
-	require.Contains(r.t, r.sh(n, block), "snap\nwal")
+	require.Contains(r.t, r.sh(n, r.block("restore")), "snap\nwal")
 }
 
 // keysPerWrite is the number of keys that write puts with one transaction, to save starting etcdctl for each.

@@ -418,13 +418,18 @@ func (r *runbook) lostDiskAndDamage() {
 // deletedKeys brings back keys that were deleted at different times: one by hand, then the others from the history,
 // and then all from a backup.
 func (r *runbook) deletedKeys() {
-	outputOf(r.t, "cp", ours.program(r.t, "undelete"), r.path(1, "/usr/local/bin"))
+	outputOf(r.t, "cp", ours.program(r.t, "undelete"), ours.program(r.t, "dumplogs"), r.path(1, "/usr/local/bin"))
 	undelete := "PREFIX=shop/\n" + strings.TrimSpace(r.block("undelete"))
 	requireRestored := func() {
 		r.t.Helper()
 		require.Equal(r.t, "1\nnew\n3", r.ctl(1, "get shop/a shop/d --print-value-only"))
 		require.Equal(r.t, "1572801", r.ctl(1, "get shop/large --print-value-only | wc -c"))
 	}
+
+	r.ctl(1, "put expiring soon --lease "+r.ctl(1, "lease grant 3600 | cut -d' ' -f2"))
+	require.Contains(r.t, r.sh(1, r.block("leases")), "expiring")
+	r.with(1, "KEY=expiring VALUE=never", "put")
+	require.NotContains(r.t, r.sh(1, r.block("leases")), "expiring")
 
 	first := r.ctl(1, "put shop/a 1 -w fields | "+printRevision)
 	r.sh(1, "head -c 1572800 /dev/zero | etcdctl --endpoints $ME put shop/large") // too large for a transaction
@@ -433,7 +438,7 @@ func (r *runbook) deletedKeys() {
 		r.ctl(1, command)
 	}
 
-	history := "KEY=shop/a REV=" + first + "\ntimeout 3 " + strings.TrimSpace(r.block("history"))
+	history := "URL=$ME KEY=shop/a REV=" + first + "\ntimeout 3 " + strings.TrimSpace(r.block("history"))
 	require.Equal(r.t, "DELETE\nshop/a\n1", r.await(1, history+" | grep -A2 DELETE"))
 	r.with(1, "KEY=shop/a VALUE=1", "put")
 	require.Contains(r.t, r.sh(1, undelete), `"shop/c"`)
@@ -445,6 +450,7 @@ func (r *runbook) deletedKeys() {
 	r.ctl(1, "del shop/ --prefix")
 	r.write(1, 20)
 	r.do("compact", 1)
+	require.Regexp(r.t, `key:"shop/b" +value:"new"`, r.with(1, "PREFIX=shop/b", "requests"))
 	r.open(1, "from-snapshot", backup)
 	r.sh(1, undelete+" --from $SCRATCH --write")
 	r.do("close", 1)

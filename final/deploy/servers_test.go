@@ -52,7 +52,7 @@ func (s server) program(t *testing.T, name string) string {
 	return filepath.Join(binaries, string(etcd37), name)
 }
 
-// staticPrograms builds our etcd, etcdctl and undelete as the Dockerfile says, and returns their folder.
+// staticPrograms builds our programs as the Dockerfile says, and returns their folder.
 func staticPrograms(t *testing.T) string {
 	require.NoError(t, buildOurs())
 	return filepath.Join(binaries, string(ours))
@@ -60,7 +60,8 @@ func staticPrograms(t *testing.T) string {
 
 var buildOurs = sync.OnceValue(func() error {
 	return build(ours, "env", "CGO_ENABLED=0", "go", "build", "-C", "../cmd", "-buildvcs=true", "-trimpath",
-		"-ldflags=-s", "-o", filepath.Join(binaries, string(ours))+"/", "./etcd", "./etcdctl", "../examples/undelete")
+		"-ldflags=-s", "-o", filepath.Join(binaries, string(ours))+"/",
+		"./etcd", "./etcdctl", "../examples/undelete", "../../ch05-wal-snap/cmd/dumplogs")
 })
 
 var buildEtcd37 = sync.OnceValue(func() error {

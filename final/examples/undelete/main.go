@@ -80,8 +80,10 @@ func (u *undeleter) find(ctx context.Context) (map[string]deletion, error) {
 	if err != nil {
 		return nil, err
 	}
-	fmt.Fprintf(u.out, "The history begins at revision %d. Keys deleted up to then need an older backup (--from).\n",
-		oldest)
+	if oldest > 1 {
+		fmt.Fprintf(u.out, "The history begins at revision %d. Keys deleted up to then need an older backup (--from).\n",
+			oldest)
+	}
 
 	deletions, err := u.replay(ctx, max(oldest+1, u.since), current)
 	if err != nil || u.source == u.target {
@@ -168,6 +170,8 @@ func (u *undeleter) restore(ctx context.Context, key string, d deletion) error {
 	switch {
 	case err != nil:
 		return err
+	case now.Count > 0 && d.revision == 0:
+		// The key is in both the backup and the cluster, so there is nothing to report.
 	case now.Count > 0:
 		fmt.Fprintf(u.out, "skipped, exists: %q\n", key)
 	case d.old == nil:

@@ -127,7 +127,7 @@ func TestABackupSuppliesDeletedAndExistingKeys(t *testing.T) {
 	backup.do(put("/a", "a"), del("/a"), put("/b", "old"), del("/b"), put("/b", "new"), put("/c", "old"))
 	f.do(put("/c", "live"))
 
-	f.undelete("--write", "--from", backup.url)
+	require.NotContains(t, f.undelete("--write", "--from", backup.url), `"/c"`, "this key was never deleted")
 	require.Equal(t, map[string]string{"/a": "a", "/b": "new", "/c": "live"}, f.values())
 }
 

@@ -12,7 +12,7 @@ mkdir scratch && cp -R $COPY scratch/member
 etcd --data-dir scratch --force-new-cluster --listen-peer-urls unix://scratch:0 \
   --listen-client-urls $SCRATCH --advertise-client-urls $SCRATCH >scratch.log 2>&1 &
 echo $! >>scratch.pid
-SNAPSHOT=opened-$NAME-$(date +%Y%m%d-%H%M%S).db
+SNAPSHOT=opened-$(date +%H%M%S)-$(basename $COPY .db).db
 etcdctl --endpoints $SCRATCH --dial-timeout 30s --command-timeout 30s get any &&
   etcdctl --endpoints $SCRATCH --command-timeout 5m snapshot save $SNAPSHOT
 kill -9 $(cat scratch.pid)
