@@ -61,7 +61,7 @@ func newRunbook(t *testing.T, s server) *runbook {
 func (r *runbook) proc(n int) string { return filepath.Join(r.hosts, fmt.Sprint("10.0.0.", n)) }
 
 // missingIn34 matches the flags that the page says to leave out on etcd 3.4.
-var missingIn34 = regexp.MustCompile(`--bump-revision .* --mark-compacted|--consistency s # 3\.4.*`)
+var missingIn34 = regexp.MustCompile(`--bump-revision .* --mark-compacted|--consistency s # omit.*`)
 
 // block returns the commands of a block, for the tools of the server under test.
 func (r *runbook) block(name string) string {

@@ -105,7 +105,7 @@ func (o *operator) backUp() {
 func (o *operator) deletedKeys() {
 	undelete := "PREFIX=shop/\n" + strings.TrimSpace(o.linked.block("undelete"))
 	o.ctl("del shop/ --prefix")
-	o.await("URL=$ME KEY=shop/a REV=1\ntimeout 3 " + strings.TrimSpace(o.linked.block("history")) + " | grep DELETE")
+	o.await("URL=$ME PREFIX=shop/a REV=1\ntimeout 3 " + strings.TrimSpace(o.linked.block("history")) + " | grep DELETE")
 	o.follow("put", "KEY=shop/a VALUE=1")
 	o.sh(undelete + " --write")
 	require.Equal(o.t, "1\n2", o.ctl("get shop/ --prefix --print-value-only"))

@@ -438,7 +438,7 @@ func (r *runbook) deletedKeys() {
 		r.ctl(1, command)
 	}
 
-	history := "URL=$ME KEY=shop/a REV=" + first + "\ntimeout 3 " + strings.TrimSpace(r.block("history"))
+	history := "URL=$ME PREFIX=shop/a REV=" + first + "\ntimeout 3 " + strings.TrimSpace(r.block("history"))
 	require.Equal(r.t, "DELETE\nshop/a\n1", r.await(1, history+" | grep -A2 DELETE"))
 	r.with(1, "KEY=shop/a VALUE=1", "put")
 	require.Contains(r.t, r.sh(1, undelete), `"shop/c"`)

@@ -218,8 +218,8 @@ var All = []*Incident{
 		Name:  "wrong-price",
 		Title: lang.Text{EN: "Some customers pay too little", ZH: "有些顧客少付了錢"},
 		Alert: lang.Text{
-			EN: "Accounting reports that some orders for tea were charged the wrong price. Most are correct. No alert about etcd has fired.",
-			ZH: "財務發現，有些茶葉（tea）的訂單價格不對，大部分卻是對的。etcd沒有任何告警。",
+			EN: "Accounting reports that some orders for tea were not charged today's price, 98.00. Most are correct. No alert about etcd has fired.",
+			ZH: "財務發現，有些茶葉（tea）的訂單沒有按今天的價格98.00收費，大部分卻是對的。etcd沒有任何告警。",
 		},
 		Hints: [3]lang.Text{{
 			EN: "Look at `grep tea shop.log`, and then ask each member separately for `/shop/prices/tea`.",

@@ -29,7 +29,7 @@ for m in m1 m2 m3; do
   systemctl disable --now $UNIT && mv $DATA/member $NAME-$(date +%Y%m%d-%H%M%S)-old || true
   rm -rf $DATA/new
   etcdutl snapshot restore rebuild.db --data-dir $DATA/new --name $NAME --initial-advertise-peer-urls $PEER \
-    --initial-cluster $CLUSTER --initial-cluster-token "$(cat rebuild.db rebuild.bump | cksum)" \
+    --initial-cluster $CLUSTER --initial-cluster-token $(cat rebuild.db rebuild.bump | cksum | tr -d ' ') \
     --bump-revision "$(cat rebuild.bump)" --mark-compacted &&
     mv $DATA/new/member $DATA && rmdir $DATA/new && ls $DATA/member
 done
