@@ -81,7 +81,7 @@ func (u *undeleter) find(ctx context.Context) (map[string]deletion, error) {
 		return nil, err
 	}
 	if oldest > 1 {
-		fmt.Fprintf(u.out, "The history begins at revision %d. Keys deleted up to then need an older backup (--from).\n",
+		fmt.Fprintf(u.out, "The history begins at revision %d. Earlier values can only be in the log or in a backup.\n",
 			oldest)
 	}
 
