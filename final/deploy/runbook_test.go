@@ -142,15 +142,16 @@ func (r *runbook) scratchMember() {
 	r.lead(1)
 	lease := r.ctl(1, "lease grant 10 | cut -d' ' -f2")
 	r.ctl(1, "put lock owner --lease "+lease)
-	saved := r.save(1, "copy")
-	r.do("start", 1)
-	r.await(1, r.block("health"))
 	members := r.ctl(2, "member list")
 
-	snapshot := r.open(1, "from-directory", saved)
+	// While the real member is stopped, the other two keep calling its host, and must not reach the scratch member.
+	snapshot := r.open(1, "from-directory", r.save(1, "copy"))
 	r.sh(1, "etcdctl --endpoints $SCRATCH put only-in-scratch yes")
-	require.Equal(r.t, "127.0.0.1:12379", r.sh(1, `ss -Hltn | awk '$4 !~ /:23(79|80|81)$/ {print $4}'`))
-	r.write(1, 20)
+	r.write(2, 20)
+	require.Equal(r.t, "127.0.0.1:12379", r.sh(1, `ss -Hltn | awk '{print $4}'`))
+	require.Empty(r.t, r.sh(1, "ss -Htn state established dport 2380"))
+	r.do("start", 1)
+	r.await(1, r.block("health"))
 
 	// The lease expires in the scratch member, but its snapshot was taken before that.
 	r.await(1, `etcdctl --endpoints $SCRATCH get lock -w fields | grep '"Count" : 0'`)
