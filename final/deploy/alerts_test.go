@@ -246,7 +246,9 @@ func startMembers(t *testing.T, s server, flags ...string) *localcluster.Cluster
 	t.Cleanup(func() {
 		log.Close()
 		if t.Failed() {
-			t.Logf("the members' logs:\n%s", outputOf(t, "tail", "-n", "200", log.Name()))
+			// Each member gets its own tail, because the others fill the log with complaints about one that has exited.
+			const tails = `for m in m1 m2 m3; do grep "^$m " "$0" | tail -n 70; done`
+			t.Logf("the members' logs:\n%s", outputOf(t, "sh", "-c", tails, log.Name()))
 		}
 	})
 
