@@ -284,6 +284,8 @@ func (o *operator) connect() {
 }
 
 func (o *operator) requireHealthy() {
+	// A new StatefulSet may restart the pods that it has adopted.
+	o.sh("kubectl -n etcd rollout status statefulset etcd")
 	o.connect()
 	require.NotRegexp(o.t, "true|alarm:", o.follow("health", ""), "there must be no learner and no alarm")
 	require.Equal(o.t, 1, o.distinctHashes("$ALL"))
