@@ -33,7 +33,7 @@
 // Start with bucket.go, which lists what the file contains, and backend.go, which defines the
 // interface and schedules commits. Writing is in batchtx.go, and reading in buffer.go and readtx.go.
 // Then defrag.go and defrag_file.go shrink the file while it is in use, snapshot.go streams or
-// hashes it, and file.go opens it. The remaining files decide which files to reject
-// (limit_damage.go, limit_version.go and pages.go), keep slow downloads from blocking writers on
-// Windows (limit_spool.go), or contain optimizations and metrics.
+// hashes it, and file.go opens it. The remaining files reject the files of later versions
+// (limit_version.go), keep slow downloads from blocking writers on Windows (limit_spool.go), or contain
+// optimizations and metrics. The check of bbolt's pages is in the subpackage pages.
 package backend

@@ -12,7 +12,12 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 	bolterrors "go.etcd.io/bbolt/errors"
+
+	"insideetcd/ch06-storage/backend/pages"
 )
+
+// ErrDamaged means that a file is not a complete and consistent database.
+var ErrDamaged = pages.ErrDamaged
 
 // A File is a database file that is open for reading only. It is used by offline tools, and by [Open]
 // to check a file before writing to it. While a File is open, other processes can read the file but
@@ -20,18 +25,7 @@ import (
 type File struct {
 	path string
 	db   *bolt.DB
-	info fileInfo
-}
-
-// fileInfo describes the newest committed state of a database file.
-type fileInfo struct {
-	meta  meta
-	inUse uint64 // number of pages that are not free
-
-	// freelistErr describes any damage to the list of free pages, or is nil. Reading does not need
-	// the list, but a damaged one must be fixed with [File.RepairFreelist] before the file is opened
-	// for writing.
-	freelistErr error
+	info pages.Info
 }
 
 // OpenFile opens path for reading and checks its pages. It waits up to lockTimeout for a shared
@@ -52,20 +46,20 @@ func OpenFile(path string, lockTimeout time.Duration) (*File, error) {
 	return &File{path: path, db: db, info: info}, nil
 }
 
-func checkFile(path string) (fileInfo, error) {
+func checkFile(path string) (pages.Info, error) {
 	file, err := os.Open(path)
 	if err != nil {
-		return fileInfo{}, err
+		return pages.Info{}, err
 	}
 	defer file.Close()
 	stat, err := file.Stat()
 	if err != nil {
-		return fileInfo{}, err
+		return pages.Info{}, err
 	}
 	if stat.IsDir() { // on Windows, it would otherwise pass for an empty file
-		return fileInfo{}, &os.PathError{Op: "read", Path: path, Err: syscall.EISDIR}
+		return pages.Info{}, &os.PathError{Op: "read", Path: path, Err: syscall.EISDIR}
 	}
-	return checkPages(file, stat.Size())
+	return pages.Check(file, stat.Size())
 }
 
 // View calls fn with a transaction that sees the newest committed state.
@@ -102,16 +96,13 @@ func prepare(cfg Config) error {
 // The repair writes a new meta page that points to the same tree but to no freelist. When bbolt opens
 // such a file for writing, it rebuilds the freelist from the pages that the tree does not use.
 func (f *File) RepairFreelist(path string, lg *slog.Logger) error {
-	if f.info.freelistErr == nil {
+	if f.info.FreelistErr == nil {
 		return nil
 	}
-	lg.Warn("rebuilding the damaged list of free pages; check the disk", "path", f.path, "error", f.info.freelistErr)
+	lg.Warn("rebuilding the damaged list of free pages; check the disk", "path", f.path, "error", f.info.FreelistErr)
 
-	m := f.info.meta
-	m.freelist = noFreelist
-	m.tx++
-	header := page{id: m.tx % 2, kind: metaPage}
-	return overwrite(path, m.append(header.append(nil)), int64(header.id)*int64(m.pageSize))
+	metaPage, offset := f.info.WithoutFreelist()
+	return overwrite(path, metaPage, offset)
 }
 
 // overwrite writes data at the given offset of an existing file, and syncs the file.
@@ -135,7 +126,7 @@ const sector = 512
 // four pages long, it has no valid meta page, and each of its sectors is either correctly written or
 // still zero. No data can be lost, because any commit would have added a fifth page.
 func finishCreation(path string, size int64, lg *slog.Logger) error {
-	image := initialImage(os.Getpagesize())
+	image := pages.InitialImage(os.Getpagesize())
 	if size > int64(len(image)) {
 		return nil
 	}
@@ -143,7 +134,7 @@ func finishCreation(path string, size int64, lg *slog.Logger) error {
 	if err != nil {
 		return explainOpenError(path, err)
 	}
-	if _, err := newestMeta(bytes.NewReader(found), size); err == nil || !isPartOf(image, found) {
+	if _, err := pages.NewestMeta(bytes.NewReader(found), size); err == nil || !isPartOf(image, found) {
 		return nil
 	}
 
@@ -180,7 +171,7 @@ func explainOpenError(path string, err error) error {
 		return fmt.Errorf("backend: %w: %s is locked; stop the other process, or use another data directory", ErrInUse, path)
 	case errors.Is(err, bolterrors.ErrInvalid), errors.Is(err, bolterrors.ErrChecksum),
 		errors.Is(err, bolterrors.ErrVersionMismatch), errors.Is(err, io.EOF):
-		return fmt.Errorf("backend: cannot open %s: %w", path, damaged(0, err))
+		return fmt.Errorf("backend: cannot open %s: %w", path, pages.Damaged(0, err))
 	}
 
 	// Look for damage first. If bbolt opens an empty file for reading, it tries to write to it, and Windows

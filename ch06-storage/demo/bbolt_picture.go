@@ -6,7 +6,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch06-storage/backend"
+	"insideetcd/ch06-storage/backend/pages"
 	"insideetcd/ch06-storage/mvcc"
 )
 
@@ -59,7 +59,7 @@ func (f *boltFile) draw(story lang.Story, step lang.Text, before []byte, reader 
 
 		for id := range 2 {
 			frame.Pages[id].Kind = "meta"
-			txID, root, err := backend.InspectMeta(now[id*pageSize:])
+			txID, root, err := pages.InspectMeta(now[id*pageSize:])
 			tree := bboltTree{Meta: id, Tx: txID, Root: root, Current: txID == tx.ID()}
 			if err != nil {
 				tree = bboltTree{Meta: id, Tx: tx.ID() + 1, Torn: true}
@@ -85,7 +85,7 @@ func (f *boltFile) draw(story lang.Story, step lang.Text, before []byte, reader 
 // contents of the file.
 func (frame *bboltFrame) follow(image []byte, id int, isRoot bool) {
 	page := &frame.Pages[id]
-	keys, below := backend.InspectPage(image[id*pageSize:])
+	keys, below := pages.InspectPage(image[id*pageSize:])
 	page.Below = below
 
 	switch {

@@ -4,7 +4,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch06-storage/backend"
+	"insideetcd/ch06-storage/backend/pages"
 )
 
 // A btreeFrame is one frame of the "btree" picture. It shows which pages of a tree a series of
@@ -36,7 +36,7 @@ func (f *boltFile) trace(root *btreePage, writes int) {
 		page.id = id
 		page.Writes += writes
 
-		_, below := backend.InspectPage(image[id*pageSize:])
+		_, below := pages.InspectPage(image[id*pageSize:])
 		for i, child := range below {
 			if i == len(page.Below) {
 				page.Below = append(page.Below, btreePage{})

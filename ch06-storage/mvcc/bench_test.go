@@ -92,7 +92,7 @@ func BenchmarkRestore(b *testing.B) {
 	s := benchStore(b, 100_000, 256)
 	for range b.N {
 		again, err := NewStore(quiet, s.b, Config{})
-		if err != nil || again.kvindex.len() != 100_000 {
+		if err != nil || again.kvindex.tree.Len() != 100_000 {
 			b.Fatal(err)
 		}
 	}

@@ -306,11 +306,9 @@ func (h *history) Restart(t *rapid.T) {
 	h.start(t, path)
 }
 
-// start starts the member with small index blocks, so that some blocks have leased keys and some do
-// not.
+// start starts the member with a compaction that needs several chunks.
 func (h *history) start(t *rapid.T, path string) {
 	h.member = startMember(t, path, Config{CompactionBatchLimit: 3})
-	h.Store.kvindex.blockLimit = 4
 }
 
 func (h *history) Check(t *rapid.T) { h.model.requireSame(t, h.member) }

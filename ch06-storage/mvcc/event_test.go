@@ -22,7 +22,7 @@ func TestEventsAreEncodedAsGenerated(t *testing.T) {
 		want := &mvccpb.Event{Kv: &mvccpb.KeyValue{
 			Key: key, Value: value, Lease: lease, CreateRevision: 1, ModRevision: rev.Main, Version: 3,
 		}}
-		record := encodePut(rev, generation{1, 3}, key, value, lease)
+		record := encodePut(rev, 1, 3, key, value, lease)
 		if rev.Tombstone {
 			want = &mvccpb.Event{Type: mvccpb.Event_DELETE, Kv: &mvccpb.KeyValue{Key: key, ModRevision: rev.Main}}
 			record = encodeTombstone(key)
@@ -60,7 +60,7 @@ func requireEncodes(t require.TestingT, want *mvccpb.Event, got Event) {
 // key-value has 0a (key), 10 (create revision), 18 (mod revision), 20 (version) and 2a (value). The tag of a
 // message or a string is followed by its length.
 func TestEventDocExample(t *testing.T) {
-	record := encodePut(Revision{Main: 2}, generation{2, 1}, []byte("k"), []byte("v"), 0)
+	record := encodePut(Revision{Main: 2}, 2, 1, []byte("k"), []byte("v"), 0)
 	put := eventOf(Revision{Main: 2}, record)
 	require.Equal(t, "\x12\x0c\x0a\x01k\x10\x02\x18\x02\x20\x01\x2a\x01v", string(put))
 	deleted := eventOf(Revision{Main: 3, Tombstone: true}, encodeTombstone([]byte("k")))

@@ -135,12 +135,12 @@ func TestHashKVCoversKeysLiveAtTheRequestedRevision(t *testing.T) {
 	m.put("a", "2")
 	require.Equal(t, []string{"2.0 a=1", "3.0 b=1", "4.0 a=2"}, m.onDisk())
 
-	// The hash covers the name of the bucket, "key", and then the records 3.0 and 4.0, but not 2.0. A
-	// generation holds the create revision and the version.
+	// The hash covers the name of the bucket, "key", and then the records 3.0 and 4.0, but not 2.0. The two
+	// numbers after each revision are the create revision and the version.
 	want := crc32.New(castagnoli)
 	want.Write([]byte("key"))
-	b := encodePut(Revision{Main: 3}, generation{3, 1}, []byte("b"), []byte("1"), 0)
-	a := encodePut(Revision{Main: 4}, generation{2, 2}, []byte("a"), []byte("2"), 0)
+	b := encodePut(Revision{Main: 3}, 3, 1, []byte("b"), []byte("1"), 0)
+	a := encodePut(Revision{Main: 4}, 2, 2, []byte("a"), []byte("2"), 0)
 	for _, part := range [][]byte{Revision{Main: 3}.AppendTo(nil), b, Revision{Main: 4}.AppendTo(nil), a} {
 		want.Write(part)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"insideetcd/ch01-intro/api/mvccpb"
 	"insideetcd/ch06-storage/backend"
+	"insideetcd/ch06-storage/interval"
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
@@ -62,7 +63,7 @@ func (s *Store) hashIn(txn *storeTxnRead, rev int64) (sum uint32, currentRev, co
 		liveAt:     rev,
 		crc:        crc32.New(castagnoli),
 	}
-	if !s.kvindex.anyLive(rev) {
+	if s.kvindex.count(interval.All(), rev) == 0 {
 		// If no key exists at rev, etcd 3.4 does not filter at all, and hashes whatever the
 		// compaction left on disk, namely the records that were current at the compact revision.
 		h.liveAt = h.compactRev
@@ -96,8 +97,11 @@ func (h *historyHash) add(k, v []byte) error {
 	if rev.Main > h.upTo {
 		return errLaterRevision
 	}
-	if rev.Main <= h.compactRev && !h.kvindex.isLive(mvccpb.RawKeyValue(v).Key(), rev, h.liveAt) {
-		return nil
+	if rev.Main <= h.compactRev {
+		current, exists := h.kvindex.get(mvccpb.RawKeyValue(v).Key(), h.liveAt)
+		if !exists || current != rev {
+			return nil
+		}
 	}
 	h.crc.Write(k)
 	h.crc.Write(v)

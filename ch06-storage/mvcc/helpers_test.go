@@ -132,11 +132,14 @@ func (m *member) onDisk() []string {
 // contents lists everything an index holds.
 func contents(x *treeIndex) []string {
 	list := []string{}
-	x.visit(interval.All(), func(b *block, i, j int) (int, bool) {
-		for ; i < j; i++ {
-			list = append(list, fmt.Sprintf("%q %+v %v", b.name(i), b.keys[i].open(), b.keys[i].revs()))
+	x.tree.Ascend(func(ki *keyIndex) bool {
+		line := fmt.Sprintf("%q %v %v", ki.key, ki.modified, x.generations(ki.key))
+		if ki.isLive() {
+			g := ki.lastGeneration()
+			line += fmt.Sprintf(" created %d, version %d", g.created, g.ver)
 		}
-		return 0, true
+		list = append(list, line)
+		return true
 	})
 	return list
 }

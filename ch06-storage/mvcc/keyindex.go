@@ -6,23 +6,16 @@ import (
 	"sort"
 )
 
-// A generation is one lifetime of a key, from the key's creation to its deletion. A generation is
-// called open while the key still exists. The index keeps this struct only for the open generation,
-// whose create revision and version are needed to write the key's next record.
-type generation struct {
-	created int64 // main revision of the put that created the key
-	ver     int64 // number of puts since then, including that one
-}
-
-// A keyIndex is the history of one key. It holds the revisions at which the key changed. Each lifetime
-// of the key is called a generation, and ends with a deletion, called a tombstone (†). Only the open,
-// or current, generation needs a structure of its own, because tombstones delimit the earlier ones.
+// A keyIndex is the history of one key (book §6.2.1). It lists the revisions at which the key changed,
+// grouped into generations. A generation is one lifetime of the key. It begins with a put, and ends
+// with a deletion, which is called a tombstone (†).
 //
-// For example, suppose that a key is put at revisions 2 and 4, deleted at 5, put at 8, deleted and
+// For example, suppose that the key k is put at revisions 2 and 4, deleted at 5, put at 8, deleted and
 // put again within transaction 9, and finally deleted at 11:
 //
-//	revs: 2.0 4.0 5.0†   8.0 9.0†   9.1 11.0†   open: none
-//	      └ generation ┘ └─ gen. ─┘ └─ gen. ─┘
+//	key:          k
+//	modified:     11.0†
+//	generations:  [2.0 4.0 5.0†]  [8.0 9.0†]  [9.1 11.0†]
 //
 // A read uses the newest revision whose main part is not above the requested one:
 //
@@ -37,142 +30,102 @@ type generation struct {
 //	C = 9:  removes … 8.0              9.0† and 9.1 stay
 //	C = 11: removes … 9.1              11.0† stays until C = 12, which removes the whole key
 //
-// In most stores, most keys are put only once, and nearly every read wants the newest revision. That
-// revision is therefore stored inline, and everything else is in the past field, which is usually
-// nil. A key that has been put once takes 24 bytes in addition to its name.
-//
 // Invariants:
-//  1. The revisions are strictly ascending.
-//  2. Every generation begins with a put, unless a compaction has removed all of its puts and left
-//     only its tombstone.
-//  3. There is an open generation if and only if the newest revision is a put.
-//  4. Every key in the key index has at least one revision, so the newest field is not zero.
-//  5. The past field is nil if it would add no information, that is, if there are no older revisions
-//     and the open generation (if any) began with the newest revision.
+//  1. The revisions are strictly ascending, and modified is the last of them.
+//  2. No generation is empty. Each begins with a put, unless a compaction has left only its tombstone.
+//  3. Only the last generation may lack a tombstone. It is then called open, and the key exists.
 type keyIndex struct {
-	newest Revision
-	past   *keyPast
+	key         []byte
+	modified    Revision
+	generations []generation // oldest first
+
+	// leased says that one of the key's records has had a lease. Only fast_keys_only.go needs it.
+	leased bool
 }
 
-// keyPast holds the part of a key's history that most keys do not have.
-type keyPast struct {
-	open  generation // meaningful only if the newest revision is a put
-	older []Revision // all revisions except the newest, oldest first
-}
-
-// open returns the key's current [generation], or the zero value if the key does not currently exist.
-func (ki *keyIndex) open() generation {
-	switch {
-	case !ki.isLive():
-		return generation{}
-	case ki.past == nil:
-		return generation{created: ki.newest.Main, ver: 1}
-	}
-	return ki.past.open
+// A generation is one lifetime of a key. Its create revision and version go into the key's next record.
+// They cannot be derived from revs, because a compaction may have removed the first puts.
+type generation struct {
+	created int64      // main revision of the put that created the key
+	ver     int64      // number of puts since then, including that one
+	revs    []Revision // oldest first
 }
 
 // isLive reports whether the key currently exists, that is, whether its newest change is a put.
-func (ki *keyIndex) isLive() bool { return ki.newest.Main != 0 && !ki.newest.Tombstone }
+func (ki *keyIndex) isLive() bool { return len(ki.generations) > 0 && !ki.modified.Tombstone }
 
-// put records a put at rev, and returns the key's current [generation] after the put.
-func (ki *keyIndex) put(rev Revision) generation {
-	open := ki.open()
-	if open.ver == 0 {
-		open.created = rev.Main
+// lastGeneration returns the key's newest generation, of which there must be at least one.
+func (ki *keyIndex) lastGeneration() *generation { return &ki.generations[len(ki.generations)-1] }
+
+// add makes rev the key's newest revision, and returns the generation that rev belongs to. If the key
+// does not exist, that is a new generation.
+func (ki *keyIndex) add(rev Revision) *generation {
+	if !ki.isLive() {
+		ki.generations = append(ki.generations, generation{})
 	}
-	open.ver++
-	ki.append(rev, open)
-	return open
+
+	g := ki.lastGeneration()
+	g.revs = append(g.revs, rev)
+	ki.setModified(rev)
+	return g
 }
 
-// tombstone records a deletion at rev, which ends the key's current [generation].
+// setModified sets ki.modified to rev, which must be newer (invariant 1).
+func (ki *keyIndex) setModified(rev Revision) {
+	if rev.Compare(ki.modified) <= 0 {
+		panic(fmt.Sprintf("mvcc: revision %v of key %q does not come after %v", rev, ki.key, ki.modified))
+	}
+	ki.modified = rev
+}
+
+// put records a put at rev, and returns the key's create revision and version after the put.
+func (ki *keyIndex) put(rev Revision) (created, ver int64) {
+	g := ki.add(rev)
+	if g.ver == 0 {
+		g.created = rev.Main
+	}
+	g.ver++
+	return g.created, g.ver
+}
+
+// tombstone records a deletion at rev, which ends the open generation.
 func (ki *keyIndex) tombstone(rev Revision) {
 	if !ki.isLive() {
-		panic(fmt.Sprintf("mvcc: deletion at %v of a key that does not exist: %v", rev, ki.revs()))
+		panic(fmt.Sprintf("mvcc: deletion at %v of key %q, which does not exist", rev, ki.key))
 	}
-	ki.append(rev, generation{})
+	ki.add(rev)
 }
 
-// append adds rev as the key's newest revision. The open argument describes the key's [generation]
-// after that change.
-func (ki *keyIndex) append(rev Revision, open generation) {
-	switch {
-	case ki.newest.Main == 0 && (rev.Tombstone || open == generation{rev.Main, 1}):
-		ki.newest = rev // ki.past can stay nil (invariant 5)
-		return
-	case ki.past == nil:
-		ki.past = new(keyPast)
+// get returns the revision of the record that a read at main revision at should see. It reports false
+// if the key did not exist at that time.
+func (ki *keyIndex) get(at int64) (Revision, bool) {
+	if ki.modified.Main <= at { // The key has not changed since, which is true for most reads.
+		return ki.modified, ki.isLive()
 	}
 
-	if ki.newest.Main != 0 {
-		if ki.newest.Compare(rev) >= 0 {
-			panic(fmt.Sprintf("mvcc: revision %v does not come after %v (invariant 1)", rev, ki.newest))
-		}
-		ki.past.older = append(ki.past.older, ki.newest)
+	g := ki.findGeneration(at)
+	if g == nil {
+		return Revision{}, false
 	}
-	ki.newest = rev
-	ki.past.open = open
+	rev := g.newestAt(at)
+	return rev, !rev.Tombstone
 }
 
-// undo removes the key's newest change. The argument is the [generation] that the key had before that
-// change, which undo restores.
-func (ki *keyIndex) undo(before generation) {
-	if ki.past == nil || len(ki.past.older) == 0 {
-		*ki = keyIndex{}
-		return
-	}
-
-	n := len(ki.past.older) - 1
-	ki.newest = ki.past.older[n]
-	ki.past.older = ki.past.older[:n]
-	ki.past.open = before
-	ki.dropEmptyPast()
-}
-
-// dropEmptyPast frees ki.past if it no longer adds any information (invariant 5 of [keyIndex]).
-func (ki *keyIndex) dropEmptyPast() {
-	if len(ki.past.older) > 0 {
-		return
-	}
-	ki.past.older = nil
-	if !ki.isLive() || ki.past.open == (generation{ki.newest.Main, 1}) {
-		ki.past = nil
-	}
-}
-
-// revs returns all revisions, oldest first.
-func (ki *keyIndex) revs() []Revision {
-	switch {
-	case ki.newest.Main == 0:
+// findGeneration returns the newest generation whose first revision is not above main revision at, or
+// nil if there is none.
+func (ki *keyIndex) findGeneration(at int64) *generation {
+	begun := sort.Search(len(ki.generations), func(i int) bool { return ki.generations[i].revs[0].Main > at })
+	if begun == 0 {
 		return nil
-	case ki.past == nil:
-		return []Revision{ki.newest}
 	}
-	return append(slices.Clone(ki.past.older), ki.newest)
+	return &ki.generations[begun-1]
 }
 
-// newestAt returns the key's newest revision as of the given main revision. The result may be a
-// tombstone. newestAt reports false if the key has no revision that old.
-func (ki *keyIndex) newestAt(at int64) (Revision, bool) {
-	if ki.newest.Main <= at { // the common case
-		return ki.newest, ki.newest.Main != 0
-	}
-	if ki.past == nil {
-		return Revision{}, false
-	}
-	older := ki.past.older
-	n := sort.Search(len(older), func(i int) bool { return older[i].Main > at })
-	if n == 0 {
-		return Revision{}, false
-	}
-	return older[n-1], true
-}
-
-// live returns the revision of the record that a read at the given main revision should see. It
-// reports false if the key did not exist at that time.
-func (ki *keyIndex) live(at int64) (Revision, bool) {
-	rev, ok := ki.newestAt(at)
-	return rev, ok && !rev.Tombstone
+// newestAt returns the newest of g's revisions that is not above main revision at. There must be one.
+// The result may be a tombstone.
+func (g *generation) newestAt(at int64) Revision {
+	firstAbove := sort.Search(len(g.revs), func(i int) bool { return g.revs[i].Main > at })
+	return g.revs[firstAbove-1]
 }
 
 // needs reports whether the key's change at rev must be kept when the store is compacted at compactRev.
@@ -185,54 +138,56 @@ func (ki *keyIndex) needs(rev Revision, compactRev int64) bool {
 	if rev.Main >= compactRev {
 		return true
 	}
-	newest, ok := ki.newestAt(compactRev)
-	return ok && newest == rev && !rev.Tombstone
+	current, exists := ki.get(compactRev)
+	return exists && current == rev
 }
 
-// forget removes a revision that is no longer needed. The newest revision can be removed only when no
-// older ones are left. Compaction meets this requirement, because it removes revisions from oldest to
-// newest, and once a tombstone is no longer needed, neither is any change before it.
+// forget removes a revision that is no longer needed. The search is short, because a compaction
+// removes revisions from oldest to newest.
 func (ki *keyIndex) forget(rev Revision) {
-	if ki.newest == rev && (ki.past == nil || len(ki.past.older) == 0) {
-		*ki = keyIndex{}
-		return
-	}
-
-	i, found := 0, false
-	if ki.past != nil {
-		i, found = slices.BinarySearchFunc(ki.past.older, rev, Revision.Compare)
-	}
-	if !found {
-		panic(fmt.Sprintf("mvcc: compaction drops %v, which the index does not hold: %v", rev, ki.revs()))
-	}
-	ki.past.dropOlder(i)
-	ki.dropEmptyPast()
-}
-
-// dropOlder removes p.older[i]. That is almost always the first element, in which case dropOlder just
-// reslices, to avoid moving what may be millions of revisions. To release the unused memory, the slice
-// is reallocated whenever its length falls to a power of two.
-func (p *keyPast) dropOlder(i int) {
-	if i > 0 {
-		p.older = slices.Delete(p.older, i, i+1)
-	} else {
-		p.older = p.older[1:]
-	}
-	if n := len(p.older); n&(n-1) == 0 {
-		p.older = slices.Clone(p.older)
-	}
-}
-
-// generations returns the key's revisions, grouped by [generation]. It is used by demos and tools.
-func (ki *keyIndex) generations() [][]Revision {
-	var all [][]Revision
-	revs := ki.revs()
-	begin := 0
-	for i, rev := range revs {
-		if rev.Tombstone || i == len(revs)-1 {
-			all = append(all, revs[begin:i+1:i+1])
-			begin = i + 1
+	for n, g := range ki.generations {
+		if i := slices.Index(g.revs, rev); i >= 0 {
+			ki.remove(n, i)
+			return
 		}
 	}
-	return all
+	panic(fmt.Sprintf("mvcc: compaction drops %v, which the index of key %q does not hold", rev, ki.key))
+}
+
+// undo takes back the key's newest change.
+func (ki *keyIndex) undo() {
+	g := ki.lastGeneration()
+	if !ki.modified.Tombstone {
+		g.ver--
+	}
+	ki.remove(len(ki.generations)-1, len(g.revs)-1)
+}
+
+// remove removes the i'th revision of the n'th generation, and the generation too if it is then empty.
+func (ki *keyIndex) remove(n, i int) {
+	g := &ki.generations[n]
+	g.revs = deleteAt(g.revs, i)
+	if len(g.revs) == 0 {
+		ki.generations = deleteAt(ki.generations, n)
+	}
+
+	if len(ki.generations) > 0 {
+		revs := ki.lastGeneration().revs
+		ki.modified = revs[len(revs)-1]
+	}
+}
+
+// deleteAt returns s without s[i].
+func deleteAt[T any](s []T, i int) []T {
+	if i > 0 {
+		return slices.Delete(s, i, i+1)
+	}
+
+	// A compaction may remove the first element a million times, so the others must not be moved each
+	// time. They are copied only when their number falls to a power of two, to release the unused memory.
+	s = s[1:]
+	if n := len(s); n&(n-1) == 0 {
+		return slices.Clone(s)
+	}
+	return s
 }

@@ -1,12 +1,12 @@
 package mvcc
 
 import (
-	"bytes"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
 	"insideetcd/ch06-storage/interval"
 )
 
@@ -38,15 +38,7 @@ func show(revs []Revision) string {
 // nothing ("") if the key does not exist then. The history is the one in the comment on type keyIndex.
 func TestWorkedExample(t *testing.T) {
 	x := example(t)
-	ki := x.historyOf([]byte("k"))
-
-	require.Equal(t, "2.0 4.0 5.0† 8.0 9.0† 9.1 11.0†", show(ki.revs()))
-	require.Zero(t, ki.open(), "the key is deleted: no generation is open")
-	var generations []string
-	for _, generation := range ki.generations() {
-		generations = append(generations, show(generation))
-	}
-	require.Equal(t, []string{"2.0 4.0 5.0†", "8.0 9.0†", "9.1 11.0†"}, generations)
+	require.Equal(t, []string{`"k" 11.0† [[2.0 4.0 5.0†] [8.0 9.0†] [9.1 11.0†]]`}, contents(x))
 
 	for at, want := range map[int64]string{
 		1: "", 2: "2.0", 3: "2.0", 4: "4.0", 5: "", 7: "", 8: "8.0", 9: "9.1", 10: "9.1", 11: "", 20: "",
@@ -76,10 +68,10 @@ func TestWorkedExampleCompacted(t *testing.T) {
 		x := example(t)
 		compactIndex(x, c.at)
 		if c.left == "" {
-			require.Zero(t, x.len(), "compacted at %d: the key is gone", c.at)
+			require.Zero(t, x.tree.Len(), "compacted at %d: the key is gone", c.at)
 			continue
 		}
-		require.Equal(t, c.left, show(x.historyOf([]byte("k")).revs()), "compacted at %d", c.at)
+		require.Equal(t, c.left, show(slices.Concat(x.generations([]byte("k"))...)), "compacted at %d", c.at)
 	}
 }
 
@@ -87,13 +79,11 @@ func TestWorkedExampleCompacted(t *testing.T) {
 // changes in the order of revisions.
 func compactIndex(x *treeIndex, compactRev int64) {
 	var all []unneeded
-	x.visit(interval.All(), func(b *block, i, j int) (int, bool) {
-		for ; i < j; i++ {
-			for _, rev := range b.keys[i].revs() {
-				all = append(all, unneeded{bytes.Clone(b.name(i)), rev})
-			}
+	x.tree.Ascend(func(ki *keyIndex) bool {
+		for _, rev := range slices.Concat(x.generations(ki.key)...) {
+			all = append(all, unneeded{ki.key, rev})
 		}
-		return 0, true
+		return true
 	})
 	sortByRevision(all)
 	for _, v := range all {
@@ -103,35 +93,61 @@ func compactIndex(x *treeIndex, compactRev int64) {
 	}
 }
 
-// Undoing a put or a deletion restores the key's history and its generation (its create revision and version).
-// x.put and x.tombstone return the previous generation for x.undo to restore, and open() returns the current
-// one. The last argument of x.put says whether the key has a lease.
+// Undoing puts and deletions restores the key's history, its create revision and its version. The last argument
+// of x.put says whether the key has a lease.
 func TestUndoRevertsTheNewestChange(t *testing.T) {
 	x := newTreeIndex()
 	key := []byte("k")
-	_, before := x.put(key, Revision{Main: 2}, false)
-	x.undo(key, before)
-	require.Zero(t, x.len(), "the first put undone: the key does not exist")
-
 	x.put(key, Revision{Main: 2}, false)
-	want := x.historyOf(key).open()
-	before = x.tombstone(key, Revision{Main: 3, Tombstone: true})
-	_, beforePut := x.put(key, Revision{Main: 3, Sub: 1}, false)
-	x.undo(key, beforePut)
-	x.undo(key, before)
-	require.Equal(t, want, x.historyOf(key).open())
-	require.Equal(t, "2.0", show(x.historyOf(key).revs()))
+	x.put(key, Revision{Main: 3}, false)
+	x.tombstone(key, Revision{Main: 3, Sub: 1, Tombstone: true})
+	x.put(key, Revision{Main: 3, Sub: 2}, false)
+
+	for _, want := range []string{
+		`"k" 3.1† [[2.0 3.0 3.1†]]`,
+		`"k" 3.0 [[2.0 3.0]] created 2, version 2`,
+		`"k" 2.0 [[2.0]] created 2, version 1`,
+	} {
+		x.undo(key)
+		require.Equal(t, []string{want}, contents(x))
+	}
+	x.undo(key)
+	require.Empty(t, contents(x), "undoing the first put should remove the key")
 }
 
-// The index panics if an unknown key is deleted, or if a key's revisions do not increase (invariant 1 of
-// keyIndex).
+// The index panics rather than accept a change that would break one of the invariants of keyIndex.
 func TestBrokenHistoryPanics(t *testing.T) {
-	x := newTreeIndex()
-	require.PanicsWithValue(t, `mvcc: delete: key "k" is not in the index`, func() {
-		x.tombstone([]byte("k"), Revision{Main: 3, Tombstone: true})
+	x := example(t) // The key k was deleted at revision 11.
+	deletion := Revision{Main: 12, Tombstone: true}
+	require.PanicsWithValue(t, `mvcc: delete: key "other" is not in the index`, func() {
+		x.tombstone([]byte("other"), deletion)
 	})
-	x.put([]byte("k"), Revision{Main: 3}, false)
-	require.Panics(t, func() { x.put([]byte("k"), Revision{Main: 3}, false) }, "invariant 1")
+	require.Panics(t, func() { x.put([]byte("k"), Revision{Main: 11}, false) }, "invariant 1")
+	require.Panics(t, func() { x.tombstone([]byte("k"), deletion) }, "invariant 2")
+}
+
+// Removing a key's oldest revision must not move all the others, because compacting a million revisions
+// would then take quadratic time. The memory of removed revisions must still be released.
+func TestCompactingAKeyWithALongHistory(t *testing.T) {
+	const revisions = 1000
+	var ki keyIndex
+	for i := range int64(revisions) {
+		ki.put(Revision{Main: i + 2})
+	}
+
+	g := ki.lastGeneration()
+	moves := 0
+	for i := range int64(revisions - 1) {
+		second := &g.revs[1]
+		ki.forget(Revision{Main: i + 2})
+		if &g.revs[0] != second {
+			moves++
+		}
+	}
+
+	// A list of 1,000 revisions can be halved about ten times.
+	require.InDelta(t, 10, moves, 2, "the revisions should be copied only when their number has halved")
+	require.Equal(t, []generation{{created: 2, ver: revisions, revs: []Revision{{Main: 1001}}}}, ki.generations)
 }
 
 func sortByRevision(all []unneeded) {

@@ -93,7 +93,7 @@ type TxnWrite interface {
 	Abort()
 }
 
-// A Change is a single put or deletion that was made by a completed transaction.
+// A Change is a single put or deletion within a transaction.
 type Change struct {
 	Rev    Revision
 	Record mvccpb.RawKeyValue // contains only the key if the change is a deletion

@@ -129,12 +129,10 @@ func rangeKeys(
 	}
 	var kvs []mvccpb.RawKeyValue
 	var total int64
-	if ro.KeysOnly {
-		kvs, total = lookUpKeysOnly(x, record, iv, at, ro.Limit)
+	if ro.KeysOnly && !iv.IsPoint() {
+		kvs, total = listFromIndex(x, record, iv, at, ro)
 	} else {
-		var revs []Revision
-		revs, total = x.Revisions(iv, at, ro.Limit)
-		kvs = lookUp(revs, record)
+		kvs, total = readRecords(x, record, iv, at, ro)
 	}
 
 	if ro.Borrow != nil {
@@ -142,6 +140,21 @@ func rangeKeys(
 		return RangeResult{Count: total, Rev: rev}, nil
 	}
 	return RangeResult{KVs: copyRecords(kvs), Count: total, Rev: rev}, nil
+}
+
+// readRecords performs the two steps of a read. It asks the key index for the revisions that are current
+// at the given revision, and then fetches their records. The total does not depend on ro.Limit.
+func readRecords(
+	x *treeIndex, record func(Revision) []byte, iv interval.Interval, at int64, ro RangeOptions,
+) (kvs []mvccpb.RawKeyValue, total int64) {
+	revs, total := x.Revisions(iv, at, ro.Limit)
+	kvs = lookUp(revs, record)
+	if ro.KeysOnly {
+		for i, kv := range kvs {
+			kvs[i] = kv.WithoutValue()
+		}
+	}
+	return kvs, total
 }
 
 // copyRecords returns copies of records, which remain valid after the transaction has ended.

@@ -3,12 +3,12 @@ package mvcc
 import "insideetcd/ch01-intro/api/mvccpb"
 
 // encodePut returns the record of a put, which is byte for byte what etcd 3.4 would write.
-func encodePut(rev Revision, open generation, key, value []byte, lease int64) mvccpb.RawKeyValue {
+func encodePut(rev Revision, created, ver int64, key, value []byte, lease int64) mvccpb.RawKeyValue {
 	kv := mvccpb.KeyValue{
 		Key:            key,
-		CreateRevision: open.created,
+		CreateRevision: created,
 		ModRevision:    rev.Main,
-		Version:        open.ver,
+		Version:        ver,
 		Value:          value,
 		Lease:          lease,
 	}

@@ -208,7 +208,7 @@ func indexOf(history []string) *treeIndex {
 		rev := Revision{Main: int64(i) + 2}
 		put := func() { x.put(key, rev, false); rev.Sub++ }
 		del := func() {
-			if ki := x.historyOf(key); ki != nil && ki.open().ver > 0 {
+			if ki := x.find(key); ki != nil && ki.isLive() {
 				x.tombstone(key, Revision{rev.Main, rev.Sub, true})
 				rev.Sub++
 			}

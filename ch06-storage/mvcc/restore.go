@@ -80,7 +80,7 @@ const (
 )
 
 // A restorer loads the history from disk into the key index. The records arrive in revision order,
-// but the index is in key order. Adding the records one at a time would touch a different block of the
+// but the index is in key order. Adding the records one at a time would touch a different part of the
 // index for each, and miss the processor's cache every time. Instead the records are collected in
 // batches, and each batch is sorted by key before it is added.
 type restorer struct {
@@ -93,10 +93,11 @@ type restorer struct {
 
 // A restoredChange is what the key index needs to know about a record that was read from disk.
 type restoredChange struct {
-	key    []byte
-	rev    Revision
-	open   generation // the key's create revision and version after the change
-	leased bool       // whether the record has a lease, or anything else that the index does not store
+	key     []byte
+	rev     Revision
+	created int64 // the key's create revision, if the change is a put
+	ver     int64 // the key's version, if the change is a put
+	leased  bool  // whether the record has a lease, or anything else that the index does not store
 }
 
 // add validates the next record from the "key" bucket, and adds it to the restorer's current batch.
@@ -151,7 +152,7 @@ func readRecord(k, v []byte) (restoredChange, error) {
 	}
 
 	if len(v) == 0 && !rev.Tombstone {
-		return restoredChange{rev: rev, open: generation{created: rev.Main, ver: 1}, leased: true}, nil
+		return restoredChange{rev: rev, created: rev.Main, ver: 1, leased: true}, nil
 	}
 	record, whole := mvccpb.RawKeyValue(v).Header()
 	if len(record.Key) == 0 || !whole {
@@ -159,15 +160,12 @@ func readRecord(k, v []byte) (restoredChange, error) {
 			backend.ErrDamaged, rev, v[:min(len(v), 64)])
 	}
 
-	var open generation
-	if !rev.Tombstone {
-		open = generation{created: record.CreateRevision, ver: record.Version}
-		if open.created <= 0 || open.ver <= 0 || record.ModRevision != rev.Main {
-			return restoredChange{}, fmt.Errorf("%w: record %v: create revision %d, mod revision %d, version %d",
-				backend.ErrDamaged, rev, open.created, record.ModRevision, open.ver)
-		}
+	created, ver := record.CreateRevision, record.Version
+	if !rev.Tombstone && (created <= 0 || ver <= 0 || record.ModRevision != rev.Main) {
+		return restoredChange{}, fmt.Errorf("%w: record %v: create revision %d, mod revision %d, version %d",
+			backend.ErrDamaged, rev, created, record.ModRevision, ver)
 	}
-	return restoredChange{key: record.Key, rev: rev, open: open, leased: record.HasOtherFields}, nil
+	return restoredChange{key: record.Key, rev: rev, created: created, ver: ver, leased: record.HasOtherFields}, nil
 }
 
 func readCompactRev(tx backend.ReadTx, key []byte) (int64, error) {

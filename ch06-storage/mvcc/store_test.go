@@ -118,13 +118,13 @@ func TestResultsBelongToTheCaller(t *testing.T) {
 // range.
 func TestLimitAndCount(t *testing.T) {
 	m := newMember(t)
-	for i := range 2*chunkSteps + 1 { // enough keys for several chunks
+	for i := range 2*chunkKeys + 1 { // enough keys for several chunks
 		m.put(fmt.Sprintf("k%04d", i), "x")
 	}
-	for _, limit := range []int64{0, 1, chunkSteps, chunkSteps + 1, 5000} {
+	for _, limit := range []int64{0, 1, chunkKeys, chunkKeys + 1, 5000} {
 		res, err := m.Range(interval.New([]byte("k"), []byte("l")), RangeOptions{Limit: limit})
 		require.NoError(t, err)
-		want := int64(2*chunkSteps + 1)
+		want := int64(2*chunkKeys + 1)
 		require.Equal(t, want, res.Count)
 		if limit > 0 {
 			want = min(want, limit)
@@ -256,7 +256,7 @@ func TestDamagedFileIsRefused(t *testing.T) {
 		return func(tx *bolt.Tx) error { return tx.Bucket([]byte("key")).Put(rev.AppendTo(nil), record) }
 	}
 	put := func(rev Revision) []byte {
-		return encodePut(rev, generation{1, 1}, []byte("k"), []byte("value"), 7)
+		return encodePut(rev, 1, 1, []byte("k"), []byte("value"), 7)
 	}
 	nine := Revision{Main: 9}
 	for name, c := range map[string]struct {

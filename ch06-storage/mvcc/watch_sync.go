@@ -205,7 +205,7 @@ func (t *storeTxnRead) previousRecord(rev Revision, record mvccpb.RawKeyValue) m
 	if created || before < t.firstRev {
 		return nil
 	}
-	past, found := t.s.kvindex.liveRevision(record.Key(), before)
+	past, found := t.s.kvindex.get(record.Key(), before)
 	if !found {
 		return nil
 	}

@@ -1,7 +1,8 @@
 package mvcc
 
 import (
-	"insideetcd/ch01-intro/api/mvccpb"
+	"slices"
+
 	"insideetcd/ch01-intro/hop"
 	"insideetcd/ch06-storage/backend"
 	"insideetcd/ch06-storage/interval"
@@ -19,7 +20,7 @@ type storeTxnWrite struct {
 	batch           backend.BatchTx
 	firstRev        int64
 	beginRev        int64
-	changes         []pendingChange
+	changes         []Change
 	consistentIndex uint64 // index of the Raft entry being applied, or 0 if it has not been set
 	scratch         []byte
 	done            bool
@@ -28,13 +29,6 @@ type storeTxnWrite struct {
 	ranges, puts, deletes int
 	putBytes              int
 	keys                  int // net change in the number of keys
-}
-
-// A pendingChange is a change that has not been written to the backend yet.
-type pendingChange struct {
-	rev    Revision
-	record mvccpb.RawKeyValue
-	before generation // the key's create revision and version before the change, for undoing the change
 }
 
 // Write waits for any other write transaction to end, and then begins a new one. The caller must End
@@ -71,7 +65,7 @@ func (t *storeTxnWrite) Range(iv interval.Interval, ro RangeOptions) (RangeResul
 // from the backend otherwise.
 func (t *storeTxnWrite) record(rev Revision) []byte {
 	if rev.Main > t.beginRev {
-		return t.changes[rev.Sub].record
+		return t.changes[rev.Sub].Record
 	}
 	t.scratch = rev.AppendTo(t.scratch[:0])
 	return t.batch.UnsafeGet(backend.BucketKey, t.scratch)
@@ -86,11 +80,11 @@ func (t *storeTxnWrite) Put(key, value []byte, lease int64) (rev int64) {
 	t.putBytes += len(key) + len(value)
 
 	next := t.nextRevision()
-	open, before := t.s.kvindex.put(key, next, lease != 0)
-	if open.ver == 1 {
+	created, ver := t.s.kvindex.put(key, next, lease != 0)
+	if ver == 1 {
 		t.keys++
 	}
-	t.changes = append(t.changes, pendingChange{next, encodePut(next, open, key, value, lease), before})
+	t.changes = append(t.changes, Change{next, encodePut(next, created, ver, key, value, lease)})
 	return next.Main
 }
 
@@ -100,8 +94,8 @@ func (t *storeTxnWrite) DeleteRange(iv interval.Interval) (n, rev int64) {
 	for _, key := range keys {
 		next := t.nextRevision()
 		next.Tombstone = true
-		before := t.s.kvindex.tombstone(key, next)
-		t.changes = append(t.changes, pendingChange{next, encodeTombstone(key), before})
+		t.s.kvindex.tombstone(key, next)
+		t.changes = append(t.changes, Change{next, encodeTombstone(key)})
 	}
 	t.keys -= len(keys)
 	return int64(len(keys)), t.Rev()
@@ -121,8 +115,8 @@ func (t *storeTxnWrite) End() {
 	t.done = true
 
 	for _, change := range t.changes {
-		key := change.rev.AppendTo(make([]byte, 0, tombstoneBytes))
-		t.batch.UnsafeSeqPut(backend.BucketKey, key, change.record)
+		key := change.Rev.AppendTo(make([]byte, 0, tombstoneBytes))
+		t.batch.UnsafeSeqPut(backend.BucketKey, key, change.Record)
 	}
 	if t.consistentIndex != 0 {
 		t.batch.UnsafeSetConsistentIndex(t.consistentIndex)
@@ -148,14 +142,9 @@ func (t *storeTxnWrite) publish() {
 	s.mu.Unlock()
 
 	s.cfg.Hop.At(hop.Stored, hop.IDs{Index: t.consistentIndex, Revision: t.beginRev + 1})
-	if s.cfg.OnCommit == nil {
-		return
+	if s.cfg.OnCommit != nil {
+		s.cfg.OnCommit(t.beginRev+1, t.changes)
 	}
-	changes := make([]Change, len(t.changes))
-	for i, change := range t.changes {
-		changes[i] = Change{Rev: change.rev, Record: change.record}
-	}
-	s.cfg.OnCommit(t.beginRev+1, changes)
 }
 
 func (t *storeTxnWrite) Abort() {
@@ -163,9 +152,8 @@ func (t *storeTxnWrite) Abort() {
 		return
 	}
 	t.done = true
-	for i := len(t.changes) - 1; i >= 0; i-- {
-		change := t.changes[i]
-		t.s.kvindex.undo(change.record.Key(), change.before)
+	for _, change := range slices.Backward(t.changes) {
+		t.s.kvindex.undo(change.Record.Key())
 	}
 	t.batch.Unlock()
 	t.s.writeMu.Unlock()

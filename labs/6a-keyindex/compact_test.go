@@ -39,10 +39,6 @@ func TestAReadFindsTheNewestChangeUpToItsRevision(t *testing.T) {
 	}
 	expect(s, ruleRead, lang.Text{EN: "a read of x at 2", ZH: "在revision 2讀取x"}, "nothing", s.finds("x", 2))
 	expect(s, ruleRead, lang.Text{EN: "a read of x at 13", ZH: "在revision 13讀取x"}, "13.0", s.finds("x", 13))
-
-	s = stored(t, txn{"+x"}, txn{"+k"}) // k was put only once, so its keyIndex has no past
-	expect(s, ruleRead, lang.Text{EN: "a read of k at 2", ZH: "在revision 2讀取k"}, "nothing", s.finds("k", 2))
-	expect(s, ruleRead, lang.Text{EN: "a read of k at 3", ZH: "在revision 3讀取k"}, "3.0", s.finds("k", 3))
 }
 
 // A compaction removes the changes that reads at its revision or later do not need. Each case compacts the example

@@ -22,7 +22,7 @@ func TestAPutContinuesTheOpenGeneration(t *testing.T) {
 	expect(s, ruleVersion, recordLabel, "5.1: create revision 2, version 4", s.newestRecord("k"))
 
 	s.do("+another")
-	expect(s, ruleOnce, recordLabel, "6.0: create revision 5, version 2", s.newestRecord("another"))
+	expect(s, ruleVersion, recordLabel, "6.0: create revision 5, version 2", s.newestRecord("another"))
 }
 
 // A put of a deleted key or of a new key starts at version 1, with a new create revision. In a transaction, "+k"

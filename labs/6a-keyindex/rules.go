@@ -17,13 +17,9 @@ var (
 		EN: "version and create revision: a put belongs to the open generation, or if there is none, starts a new one at version 1 (book §6.2.1, generation)",
 		ZH: "version和create_revision：鍵存在時，put把version加1，create_revision不變；鍵不存在時，put開始一個新的generation，version從1算起（書中§6.2.1，generation）",
 	})
-	ruleOnce = explain.Rule(lang.Text{
-		EN: "a key that was put once: it has no `past`, but it does have an open generation at version 1 (task 6A.2)",
-		ZH: "只put過一次的鍵：雖然`past`是nil，它也有一個尚未結束的generation，version是1（任務6A.2）",
-	})
 	ruleCompacted = explain.Rule(lang.Text{
-		EN: "compacted puts still count: `past.open` holds the version and create revision, even if `past.older` is empty (task 6A.2)",
-		ZH: "被壓縮清除的put也要算在內：即使`past.older`是空的，`past.open`也還記著version和create_revision（任務6A.2）",
+		EN: "compacted puts still count: `ver` and `created` include the puts that are no longer in `revs` (task 6A.2)",
+		ZH: "被壓縮清除的put也要算在內：它們雖然不在`revs`中了，`ver`和`created`卻不受影響（任務6A.2）",
 	})
 	ruleAbort = explain.Rule(lang.Text{
 		EN: "an aborted put leaves no trace: the open generation is the same as before (book §6.2.1, storeTxnWrite)",

@@ -65,10 +65,8 @@ func (r RawKeyValue) Version() int64 { return r.intField(fieldVersion) }
 func (r RawKeyValue) Lease() int64 { return r.intField(fieldLease) }
 
 // WithoutValue returns a copy of r with the value removed, for use in a keys-only range response.
-func (r RawKeyValue) WithoutValue() RawKeyValue { return r.AppendWithoutValue(nil) }
-
-// AppendWithoutValue appends all of r except its value to b, and returns the extended slice.
-func (r RawKeyValue) AppendWithoutValue(b []byte) []byte {
+func (r RawKeyValue) WithoutValue() RawKeyValue {
+	var b []byte
 	rest := []byte(r)
 	for len(rest) > 0 {
 		field, _, size := protowire.ConsumeField(rest)

@@ -7,9 +7,9 @@ import (
 )
 
 // By default, Go collects garbage whenever the heap has doubled. With a small heap, that happens many times
-// a second. With a large heap, this policy doubles the memory needed, even though most of the heap (the key
-// index and the Raft log) has few pointers and is cheap to scan. This program instead aims for 32 MiB of
-// garbage between collections, while keeping GOGC between 50 and 400.
+// a second. With a large heap, this policy doubles the memory needed. This program instead aims for 32 MiB
+// of garbage between collections, while keeping GOGC between 50 and 400. A small heap thus trades memory for
+// CPU time, and a large heap does the opposite.
 const (
 	garbageBytes               = 32 << 20
 	minGCPercent, maxGCPercent = 50, 400

@@ -18,9 +18,12 @@ type dimension struct {
 	perItem []string
 }
 
+// pageReads are the operations that count all keys in a directory (see [getPage]).
+var pageReads = []string{"get-page", "get-page-ascending"}
+
 var dimensions = []dimension{
-	{name: "keys", n: 10_000, fill: addKeys},
-	{name: "deleted-keys", n: 10_000, fill: addDeletedKeys},
+	{name: "keys", n: 10_000, fill: addKeys, perItem: pageReads},
+	{name: "deleted-keys", n: 10_000, fill: addDeletedKeys, perItem: pageReads},
 	{name: "revisions", n: 5_000, fill: addRevisions},
 	{name: "other-watchers", n: 1_000, fill: addWatchersOfOtherKeys},
 	{name: "same-watchers", n: 250, fill: addWatchersOfSameKey, perItem: []string{"event", "event-after-auth-change"}},

@@ -7,7 +7,7 @@
 // then measures each operation through the client library and gRPC, and repeats all of this with 20n
 // leases. The rule is that no operation may cost more than twice as much at the larger size. An
 // operation that has to touch all of the data, such as revoking a lease with n keys, is measured per
-// item instead.
+// item instead. That includes reading one page of n keys, because the response counts them all, as in etcd.
 //
 // The cost is the CPU time of this process, which runs both the member and its client. A request has a
 // fixed cost of about 100 µs, so the sizes are large enough that a few nanoseconds per item would show.

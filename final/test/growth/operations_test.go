@@ -40,8 +40,8 @@ func getOldRevision(f *fixture) {
 	f.must(f.client.Get(f.ctx, busyKey, clientv3.WithRev(f.firstRevision)))
 }
 
-// getPage reads the first keys of a directory. The response also counts all keys in the directory, which
-// takes one step for each block of 128 keys in the index. Its cost therefore does grow, although slowly.
+// getPage reads the first keys of a directory. The response also counts all keys in the directory, so
+// the member visits each of them in its index, even the deleted ones. The cost therefore grows, as it does in etcd.
 func getPage(f *fixture) {
 	f.must(f.client.Get(f.ctx, directory, clientv3.WithPrefix(), clientv3.WithLimit(pageSize)))
 }

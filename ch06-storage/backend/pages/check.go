@@ -1,4 +1,4 @@
-package backend
+package pages
 
 import (
 	"bytes"
@@ -10,9 +10,20 @@ import (
 // ErrDamaged means that a file is not a complete and consistent database.
 var ErrDamaged = errors.New("the database file is damaged")
 
-// checkPages verifies the whole tree of the newest committed state, without mapping or writing the
+// Info describes the newest committed state of a database file.
+type Info struct {
+	Meta
+
+	// FreelistErr describes any damage to the list of free pages, or is nil. Reading does not need
+	// the list, but a damaged one must be dropped before the file is opened for writing. See
+	// [Meta.WithoutFreelist].
+	FreelistErr error
+}
+
+// Check verifies the whole tree of the newest committed state, without mapping or writing the
 // file. The check is necessary because bbolt trusts the pages that it maps. Given a damaged file,
-// bbolt could read out of bounds, loop forever or panic.
+// bbolt could read out of bounds, loop forever or panic. The size is that of the file in bytes, and any
+// error wraps [ErrDamaged].
 //
 // A file that passes has these properties:
 //  1. The file is at least as long as its meta page claims.
@@ -23,45 +34,45 @@ var ErrDamaged = errors.New("the database file is damaged")
 //  5. The root bucket contains only buckets, and those contain no nested buckets.
 //
 // The freelist can be derived from the tree, so a file whose freelist is damaged still passes.
-// The damage is reported in fileInfo.freelistErr.
+// The damage is reported in Info.FreelistErr.
 //
 // A flipped bit inside a value goes undetected, because bbolt has checksums only for its meta pages.
-func checkPages(file io.ReaderAt, size int64) (fileInfo, error) {
-	m, err := newestMeta(file, size)
+func Check(file io.ReaderAt, size int64) (Info, error) {
+	m, err := NewestMeta(file, size)
 	if err != nil {
-		return fileInfo{}, damaged(0, err)
+		return Info{}, Damaged(0, err)
 	}
 	c := newChecker(file, m)
-	if err := c.tree(m.root, keyBounds{}, c.bucketOfRoot); err != nil {
-		return fileInfo{}, err
+	if err := c.tree(m.Root, keyBounds{}, c.bucketOfRoot); err != nil {
+		return Info{}, err
 	}
 
-	info := fileInfo{meta: m, inUse: c.claimed}
-	if m.freelist != noFreelist {
-		listPages, err := c.freelist(m.freelist)
-		if err != nil {
-			info.freelistErr = fmt.Errorf("freelist on page %d: %w", m.freelist, err)
+	info := Info{Meta: m}
+	if m.Freelist != NoFreelist {
+		if err := c.freelist(m.Freelist); err != nil {
+			info.FreelistErr = fmt.Errorf("freelist on page %d: %w", m.Freelist, err)
 		}
-		info.inUse += listPages
 	}
 	return info, nil
 }
 
-func damaged(offset uint64, err error) error {
+// Damaged returns an error that wraps [ErrDamaged] and err, names the offset of the damage in the file,
+// and tells the operator what to do.
+func Damaged(offset uint64, err error) error {
 	return fmt.Errorf("%w: at offset %d: %w; replace this member, or rebuild the cluster", ErrDamaged, offset, err)
 }
 
-// newestMeta returns the meta page that bbolt would use. Of the file's two meta pages, that is the
+// NewestMeta returns the meta page that bbolt would use. Of the file's two meta pages, that is the
 // newest one that is valid.
-func newestMeta(file io.ReaderAt, size int64) (meta, error) {
+func NewestMeta(file io.ReaderAt, size int64) (Meta, error) {
 	if size == 0 {
-		return meta{}, errors.New("the file is empty, so nothing was ever stored in it")
+		return Meta{}, errors.New("the file is empty, so nothing was ever stored in it")
 	}
 
 	first, err := metaAt(file, 0)
 	// The second meta page starts one page into the file. If the first is damaged, the page size is
 	// unknown, so every possible size has to be tried.
-	offsets := []int64{int64(first.pageSize)}
+	offsets := []int64{int64(first.PageSize)}
 	if err != nil {
 		offsets = offsets[:0]
 		for offset := int64(1 << 10); offset <= 16<<20; offset *= 2 {
@@ -72,29 +83,29 @@ func newestMeta(file io.ReaderAt, size int64) (meta, error) {
 	newest, found := first, err == nil
 	for _, offset := range offsets {
 		second, secondErr := metaAt(file, offset)
-		if secondErr == nil && int64(second.pageSize) == offset && (!found || second.tx > newest.tx) {
+		if secondErr == nil && int64(second.PageSize) == offset && (!found || second.Tx > newest.Tx) {
 			newest, found = second, true
 		}
 	}
 
 	switch {
 	case !found:
-		return meta{}, fmt.Errorf("neither of the two meta pages is valid: %w", err)
-	case newest.pageSize < 1<<10 || newest.pageSize&(newest.pageSize-1) != 0:
-		return meta{}, fmt.Errorf("page size %d is not a power of two of at least 1024", newest.pageSize)
-	case newest.pages > uint64(size)/uint64(newest.pageSize):
-		return meta{}, fmt.Errorf("the file should have %d pages of %d bytes, and has %d bytes: its end is missing",
-			newest.pages, newest.pageSize, size)
-	case newest.pages < 3 || newest.root >= newest.pages:
-		return meta{}, fmt.Errorf("root page %d of %d pages", newest.root, newest.pages)
+		return Meta{}, fmt.Errorf("neither of the two meta pages is valid: %w", err)
+	case newest.PageSize < 1<<10 || newest.PageSize&(newest.PageSize-1) != 0:
+		return Meta{}, fmt.Errorf("page size %d is not a power of two of at least 1024", newest.PageSize)
+	case newest.Pages > uint64(size)/uint64(newest.PageSize):
+		return Meta{}, fmt.Errorf("the file should have %d pages of %d bytes, and has %d bytes: its end is missing",
+			newest.Pages, newest.PageSize, size)
+	case newest.Pages < 3 || newest.Root >= newest.Pages:
+		return Meta{}, fmt.Errorf("root page %d of %d pages", newest.Root, newest.Pages)
 	}
 	return newest, nil
 }
 
-func metaAt(file io.ReaderAt, offset int64) (meta, error) {
+func metaAt(file io.ReaderAt, offset int64) (Meta, error) {
 	b := make([]byte, pageHeaderSize+metaSize)
 	if _, err := file.ReadAt(b, offset); err != nil {
-		return meta{}, fmt.Errorf("cannot read the meta page at offset %d: %w", offset, err)
+		return Meta{}, fmt.Errorf("cannot read the meta page at offset %d: %w", offset, err)
 	}
 	return parseMeta(b[pageHeaderSize:])
 }
@@ -102,9 +113,8 @@ func metaAt(file io.ReaderAt, offset int64) (meta, error) {
 // A checker holds the state of a depth-first traversal that checks a bbolt file's pages for damage.
 type checker struct {
 	file    io.ReaderAt
-	meta    meta
+	meta    Meta
 	used    []bool // indexed by page number
-	claimed uint64 // number of pages that are marked as used
 	depth   int
 	buffers []*pageBuffer // one for each level of the tree
 }
@@ -116,8 +126,8 @@ type pageBuffer struct {
 	keys     [][]byte
 }
 
-func newChecker(file io.ReaderAt, m meta) *checker {
-	c := &checker{file: file, meta: m, used: make([]bool, m.pages), claimed: 2}
+func newChecker(file io.ReaderAt, m Meta) *checker {
+	c := &checker{file: file, meta: m, used: make([]bool, m.Pages)}
 	c.used[0], c.used[1] = true, true
 	return c
 }
@@ -125,7 +135,7 @@ func newChecker(file io.ReaderAt, m meta) *checker {
 // enter descends one level in the tree of pages, and returns the scratch buffer for that level.
 func (c *checker) enter() *pageBuffer {
 	if c.depth == len(c.buffers) {
-		c.buffers = append(c.buffers, &pageBuffer{page: make([]byte, c.meta.pageSize)})
+		c.buffers = append(c.buffers, &pageBuffer{page: make([]byte, c.meta.PageSize)})
 	}
 	c.depth++
 	return c.buffers[c.depth-1]
@@ -140,20 +150,19 @@ func (k keyBounds) contains(key []byte) bool {
 	return bytes.Compare(k.low, key) <= 0 && (k.high == nil || bytes.Compare(key, k.high) < 0)
 }
 
-func (c *checker) offset(id uint64) uint64 { return id * uint64(c.meta.pageSize) }
+func (c *checker) offset(id uint64) uint64 { return id * uint64(c.meta.PageSize) }
 
 // claim marks a page and its overflow pages as used. It fails if any of them is out of range or has
 // already been marked.
 func (c *checker) claim(id, overflow uint64) error {
-	if id < 2 || overflow >= c.meta.pages || id+overflow >= c.meta.pages {
-		return fmt.Errorf("page %d and %d pages after it, of %d", id, overflow, c.meta.pages)
+	if id < 2 || overflow >= c.meta.Pages || id+overflow >= c.meta.Pages {
+		return fmt.Errorf("page %d and %d pages after it, of %d", id, overflow, c.meta.Pages)
 	}
 	for p := id; p <= id+overflow; p++ {
 		if c.used[p] {
 			return fmt.Errorf("page %d is used twice", p)
 		}
 		c.used[p] = true
-		c.claimed++
 	}
 	return nil
 }
@@ -186,25 +195,25 @@ func (p *pageBytes) at(offset, n uint64) ([]byte, error) {
 
 // tree checks page id and all pages below it, and calls visit for each element of each leaf.
 func (c *checker) tree(id uint64, bounds keyBounds, visit leafVisitor) error {
-	if id >= c.meta.pages {
-		return damaged(0, fmt.Errorf("page %d of %d", id, c.meta.pages))
+	if id >= c.meta.Pages {
+		return Damaged(0, fmt.Errorf("page %d of %d", id, c.meta.Pages))
 	}
 	memory := c.enter()
 	defer c.leave()
 
 	p := &pageBytes{file: c.file, offset: c.offset(id), first: memory.page}
 	if _, err := c.file.ReadAt(p.first, int64(p.offset)); err != nil {
-		return damaged(p.offset, fmt.Errorf("cannot read page %d: %w", id, err))
+		return Damaged(p.offset, fmt.Errorf("cannot read page %d: %w", id, err))
 	}
 	p.page = parsePage(p.first)
 	if p.id != id {
-		return damaged(p.offset, fmt.Errorf("page %d says that it is page %d", id, p.id))
+		return Damaged(p.offset, fmt.Errorf("page %d says that it is page %d", id, p.id))
 	}
 	if err := c.claim(id, p.overflow); err != nil {
-		return damaged(p.offset, err)
+		return Damaged(p.offset, err)
 	}
 
-	p.size = (1 + p.overflow) * uint64(c.meta.pageSize)
+	p.size = (1 + p.overflow) * uint64(c.meta.PageSize)
 	return c.elements(p, memory, bounds, visit)
 }
 
@@ -214,7 +223,7 @@ type leafVisitor func(p *pageBytes, key []byte, e element) error
 // elements checks that the elements of page p lie within the page and that their keys are in order.
 // It then checks the values or subtrees that the elements point to.
 func (c *checker) elements(p *pageBytes, memory *pageBuffer, bounds keyBounds, visit leafVisitor) error {
-	fail := func(format string, args ...any) error { return damaged(p.offset, fmt.Errorf(format, args...)) }
+	fail := func(format string, args ...any) error { return Damaged(p.offset, fmt.Errorf(format, args...)) }
 	if p.kind != branchPage && p.kind != leafPage {
 		return fail("page %d is of kind %#x, neither branch nor leaf", p.id, p.kind)
 	}
@@ -271,11 +280,11 @@ func (c *checker) descend(p *pageBytes, elements []element, keys [][]byte, bound
 // used as a [leafVisitor].
 func (c *checker) bucketOfRoot(p *pageBytes, name []byte, e element) error {
 	if !e.isBucket {
-		return damaged(p.offset, fmt.Errorf("page %d: top-level key %q is not a bucket", p.id, name))
+		return Damaged(p.offset, fmt.Errorf("page %d: top-level key %q is not a bucket", p.id, name))
 	}
 	value, err := p.at(e.at+e.keySize, e.size-e.keySize)
 	if err != nil || len(value) < bucketHeaderSize {
-		return damaged(p.offset, fmt.Errorf("page %d: bucket %q has a value of %d bytes", p.id, name, e.size-e.keySize))
+		return Damaged(p.offset, fmt.Errorf("page %d: bucket %q has a value of %d bytes", p.id, name, e.size-e.keySize))
 	}
 	if root := number.Uint64(value); root != 0 {
 		return c.tree(root, keyBounds{}, pairOfBucket)
@@ -283,7 +292,7 @@ func (c *checker) bucketOfRoot(p *pageBytes, name []byte, e element) error {
 
 	inline := value[bucketHeaderSize:]
 	if len(inline) < pageHeaderSize {
-		return damaged(p.offset, fmt.Errorf("page %d: bucket %q has a page of %d bytes", p.id, name, len(inline)))
+		return Damaged(p.offset, fmt.Errorf("page %d: bucket %q has a page of %d bytes", p.id, name, len(inline)))
 	}
 	within := &pageBytes{
 		page:   parsePage(inline),
@@ -293,7 +302,7 @@ func (c *checker) bucketOfRoot(p *pageBytes, name []byte, e element) error {
 		first:  inline,
 	}
 	if within.kind != leafPage {
-		return damaged(p.offset, fmt.Errorf("page %d: bucket %q has an inline page of kind %#x",
+		return Damaged(p.offset, fmt.Errorf("page %d: bucket %q has an inline page of kind %#x",
 			p.id, name, within.kind))
 	}
 	return c.elements(within, new(pageBuffer), keyBounds{}, pairOfBucket)
@@ -303,27 +312,27 @@ func (c *checker) bucketOfRoot(p *pageBytes, name []byte, e element) error {
 // not a nested bucket. It is used as a [leafVisitor].
 func pairOfBucket(p *pageBytes, key []byte, e element) error {
 	if e.isBucket {
-		return damaged(p.offset, fmt.Errorf("page %d: key %x holds a bucket within a bucket", p.id, key))
+		return Damaged(p.offset, fmt.Errorf("page %d: key %x holds a bucket within a bucket", p.id, key))
 	}
 	return nil
 }
 
-// freelist checks the list of free pages that starts on page id, and returns the number of pages
-// that the list itself takes up. The tree's pages must already have been marked as used.
-func (c *checker) freelist(id uint64) (listPages uint64, err error) {
-	if id >= c.meta.pages {
-		return 0, fmt.Errorf("there are %d pages", c.meta.pages)
+// freelist checks the list of free pages that starts on page id. The tree's pages must already have
+// been marked as used.
+func (c *checker) freelist(id uint64) error {
+	if id >= c.meta.Pages {
+		return fmt.Errorf("there are %d pages", c.meta.Pages)
 	}
 	head := make([]byte, pageHeaderSize+8)
 	if _, err := c.file.ReadAt(head, int64(c.offset(id))); err != nil {
-		return 0, err
+		return err
 	}
 	p := parsePage(head)
 	if p.id != id || p.kind != freelistPage {
-		return 0, fmt.Errorf("it is page %d of kind %#x", p.id, p.kind)
+		return fmt.Errorf("it is page %d of kind %#x", p.id, p.kind)
 	}
 	if err := c.claim(id, p.overflow); err != nil {
-		return 0, err
+		return err
 	}
 
 	// A length that does not fit into 16 bits is stored in front of the list.
@@ -331,19 +340,19 @@ func (c *checker) freelist(id uint64) (listPages uint64, err error) {
 	if p.count == 0xFFFF {
 		free, start = number.Uint64(head[pageHeaderSize:]), start+8
 	}
-	space := (1+p.overflow)*uint64(c.meta.pageSize) - start
+	space := (1+p.overflow)*uint64(c.meta.PageSize) - start
 	if free > space/8 {
-		return 0, fmt.Errorf("%d numbers do not fit in %d bytes", free, space)
+		return fmt.Errorf("%d numbers do not fit in %d bytes", free, space)
 	}
 
 	list := make([]byte, 8*free)
 	if _, err := c.file.ReadAt(list, int64(c.offset(id)+start)); err != nil {
-		return 0, err
+		return err
 	}
 	for ; len(list) > 0; list = list[8:] {
 		if err := c.claim(number.Uint64(list), 0); err != nil {
-			return 0, err
+			return err
 		}
 	}
-	return 1 + p.overflow, nil
+	return nil
 }

@@ -1,4 +1,4 @@
-package backend
+package pages
 
 import (
 	"encoding/binary"
@@ -28,9 +28,9 @@ const (
 	boltMagic   = 0xED0CDAED
 	boltVersion = 2
 
-	// noFreelist is stored in place of the freelist's page number if the file has no list of free
+	// NoFreelist is stored in place of the freelist's page number if the file has no list of free
 	// pages. Any page that the tree does not use is then free.
-	noFreelist = ^uint64(0)
+	NoFreelist = ^uint64(0)
 
 	branchPage   = 0x01
 	leafPage     = 0x02
@@ -67,52 +67,61 @@ func (p page) append(b []byte) []byte {
 	return number.AppendUint32(b, uint32(p.overflow))
 }
 
-// meta holds the contents of a bbolt meta page, which describes one committed state of the file.
-type meta struct {
-	pageSize uint32
-	root     uint64 // root page of the bucket that contains all other buckets
-	freelist uint64
-	pages    uint64 // number of pages, including free ones
-	tx       uint64
+// Meta holds the contents of a bbolt meta page, which describes one committed state of the file.
+type Meta struct {
+	PageSize uint32 // in bytes
+	Root     uint64 // root page of the bucket that contains all other buckets
+	Freelist uint64 // first page of the list of free pages, or NoFreelist
+	Pages    uint64 // number of pages, including free ones
+	Tx       uint64 // ID of the transaction that committed this state
 }
 
 // parseMeta parses and validates a meta page. The page header must already have been removed from b.
-func parseMeta(b []byte) (meta, error) {
+func parseMeta(b []byte) (Meta, error) {
 	if len(b) < metaSize {
-		return meta{}, fmt.Errorf("%d bytes are too few for a meta page", len(b))
+		return Meta{}, fmt.Errorf("%d bytes are too few for a meta page", len(b))
 	}
 	if magic := number.Uint32(b); magic != boltMagic {
-		return meta{}, fmt.Errorf("magic number %08x, want %08x", magic, uint32(boltMagic))
+		return Meta{}, fmt.Errorf("magic number %08x, want %08x", magic, uint32(boltMagic))
 	}
 	if version := number.Uint32(b[4:]); version != boltVersion {
-		return meta{}, fmt.Errorf("file format %d, want %d", version, boltVersion)
+		return Meta{}, fmt.Errorf("file format %d, want %d", version, boltVersion)
 	}
 
-	m := meta{
-		pageSize: number.Uint32(b[8:]),
-		root:     number.Uint64(b[16:]),
-		freelist: number.Uint64(b[32:]),
-		pages:    number.Uint64(b[40:]),
-		tx:       number.Uint64(b[48:]),
+	m := Meta{
+		PageSize: number.Uint32(b[8:]),
+		Root:     number.Uint64(b[16:]),
+		Freelist: number.Uint64(b[32:]),
+		Pages:    number.Uint64(b[40:]),
+		Tx:       number.Uint64(b[48:]),
 	}
 	if sum := metaSum(b); sum != number.Uint64(b[56:]) {
-		return meta{}, fmt.Errorf("checksum %016x, want %016x", number.Uint64(b[56:]), sum)
+		return Meta{}, fmt.Errorf("checksum %016x, want %016x", number.Uint64(b[56:]), sum)
 	}
 	return m, nil
 }
 
-func (m meta) append(b []byte) []byte {
+func (m Meta) append(b []byte) []byte {
 	start := len(b)
 	b = number.AppendUint32(b, boltMagic)
 	b = number.AppendUint32(b, boltVersion)
-	b = number.AppendUint32(b, m.pageSize)
+	b = number.AppendUint32(b, m.PageSize)
 	b = number.AppendUint32(b, 0) // flags
-	b = number.AppendUint64(b, m.root)
+	b = number.AppendUint64(b, m.Root)
 	b = number.AppendUint64(b, 0) // sequence of the root bucket
-	b = number.AppendUint64(b, m.freelist)
-	b = number.AppendUint64(b, m.pages)
-	b = number.AppendUint64(b, m.tx)
+	b = number.AppendUint64(b, m.Freelist)
+	b = number.AppendUint64(b, m.Pages)
+	b = number.AppendUint64(b, m.Tx)
 	return number.AppendUint64(b, metaSum(b[start:]))
+}
+
+// WithoutFreelist returns a meta page that supersedes m, and the offset in the file at which to write it.
+// The new page points to the same tree as m, but to no freelist.
+func (m Meta) WithoutFreelist() (data []byte, offset int64) {
+	m.Freelist = NoFreelist
+	m.Tx++
+	header := page{id: m.Tx % 2, kind: metaPage}
+	return m.append(header.append(nil)), int64(header.id) * int64(m.PageSize)
 }
 
 func metaSum(b []byte) uint64 {
@@ -124,13 +133,13 @@ func metaSum(b []byte) uint64 {
 // initialPages is the number of pages that bbolt writes to a new file.
 const initialPages = 4
 
-// initialImage returns the contents of a newly created bbolt file: two meta pages, an empty freelist
+// InitialImage returns the contents of a newly created bbolt file: two meta pages, an empty freelist
 // and an empty root.
-func initialImage(pageSize int) []byte {
+func InitialImage(pageSize int) []byte {
 	image := make([]byte, initialPages*pageSize)
 	put := func(p page, rest []byte) { copy(image[int(p.id)*pageSize:], append(p.append(nil), rest...)) }
 	for tx := range uint64(2) {
-		m := meta{pageSize: uint32(pageSize), root: 3, freelist: 2, pages: initialPages, tx: tx}
+		m := Meta{PageSize: uint32(pageSize), Root: 3, Freelist: 2, Pages: initialPages, Tx: tx}
 		put(page{id: tx, kind: metaPage}, m.append(nil))
 	}
 	put(page{id: 2, kind: freelistPage}, nil)

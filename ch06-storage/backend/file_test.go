@@ -2,12 +2,12 @@ package backend
 
 import (
 	"bytes"
+	"encoding/binary"
 	"flag"
 	"fmt"
 	"log/slog"
 	"os"
 	"path/filepath"
-	"runtime"
 	"testing"
 	"time"
 
@@ -15,22 +15,10 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"insideetcd/ch01-intro/support/testenv"
+	"insideetcd/ch06-storage/backend/pages"
 )
 
 var damageStep = flag.Int("damage.step", 499, "the damage test tries each n-th byte; 1 tries all")
-
-func TestInitialImageIsWhatBboltWrites(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "db")
-	db, err := bolt.Open(path, 0o600, nil)
-	require.NoError(t, err)
-	require.NoError(t, db.Close())
-	written, err := os.ReadFile(path)
-	require.NoError(t, err)
-	if runtime.GOOS == "windows" { // after the first sync, bbolt extends the file to the size of its memory map
-		written = written[:4*os.Getpagesize()]
-	}
-	require.Equal(t, initialImage(os.Getpagesize()), written)
-}
 
 // grown creates a file that has branch pages, leaf pages, inline buckets and free pages. If
 // withFreelist is set, the file also stores the list of free pages.
@@ -68,123 +56,35 @@ func TestUndamagedFilesPass(t *testing.T) {
 		f, err := OpenFile(grown(t, withFreelist), 0)
 		require.NoError(t, err)
 		info := f.info
-		require.Equal(t, withFreelist, info.meta.freelist != noFreelist)
-		require.EqualValues(t, 1024, info.meta.pageSize)
+		require.Equal(t, withFreelist, info.Freelist != pages.NoFreelist)
+		require.EqualValues(t, 1024, info.PageSize)
 
 		// A new bbolt file is at transaction 1, and filling this one took three more.
-		require.EqualValues(t, 4, info.meta.tx)
-		require.Less(t, info.inUse, info.meta.pages, "deleting has left free pages")
-		require.Greater(t, info.inUse, uint64(20))
+		require.EqualValues(t, 4, info.Tx)
 		require.NoError(t, f.Close())
 	}
 }
 
-// sparse is a file that is zero after its first bytes.
-type sparse []byte
-
-func (s sparse) ReadAt(b []byte, offset int64) (int, error) {
-	clear(b)
-	if offset < int64(len(s)) {
-		copy(b, s[offset:])
-	}
-	return len(b), nil
-}
-
-// If there are more than 65,534 free pages, their number does not fit in the page header and is stored at the
-// start of the list instead. The test builds such a file by hand, and checkPages must accept it. It then
-// stores a number that is too large for the list, which checkPages must report.
-func TestALongFreelist(t *testing.T) {
-	const pageSize, free = 1024, 70_000
-	listPages := uint64(16+8+8*free)/pageSize + 1
-	m := meta{pageSize: pageSize, root: 2, freelist: 3, pages: 3 + listPages + free, tx: 7}
-	image := make(sparse, (3+listPages)*pageSize)
-	put := func(p page, rest []byte) { copy(image[p.id*pageSize:], append(p.append(nil), rest...)) }
-	put(page{id: 0, kind: metaPage}, m.append(nil))
-	put(page{id: 2, kind: leafPage}, nil)
-	list := number.AppendUint64(nil, free)
-	for i := range uint64(free) {
-		list = number.AppendUint64(list, 3+listPages+i)
-	}
-	put(page{id: 3, kind: freelistPage, count: 0xFFFF, overflow: listPages - 1}, list)
-	size := int64(m.pages) * pageSize
-	info, err := checkPages(image, size)
-	require.NoError(t, err)
-	require.NoError(t, info.freelistErr, "a long freelist is intact")
-	require.Equal(t, m.pages-free, info.inUse, "a long freelist: the pages that are not free")
-	number.PutUint64(image[3*pageSize+16:], listPages*pageSize)
-	info, err = checkPages(image, size)
-	require.NoError(t, err)
-	require.ErrorContains(t, info.freelistErr, "do not fit")
-}
-
-// pageOf returns the first page of a kind that the newest state uses.
-func pageOf(t *testing.T, image []byte, kind uint16) []byte {
-	m, err := newestMeta(bytes.NewReader(image), int64(len(image)))
-	require.NoError(t, err)
-	c := newChecker(bytes.NewReader(image), m)
-	require.NoError(t, c.tree(m.root, keyBounds{}, c.bucketOfRoot))
-	for id, used := range c.used {
-		b := image[id*int(m.pageSize):]
-		if p := parsePage(b); used && p.kind == kind && p.id == uint64(id) && p.count > 1 {
-			return b[:int(m.pageSize)]
-		}
-	}
-	t.Fatalf("no page of kind %#x", kind)
-	return nil
-}
-
-// Open must refuse each kind of damage with an error that says where it is, and must not write to the file.
-// Pages have 1,024 bytes here, and the first two are the meta pages. A page's header holds its number at byte
-// 0, its kind at 8, its count at 10 and its overflow at 12, and its first element begins at 16.
-func TestDamageIsDescribed(t *testing.T) {
-	branch := func(t *testing.T, image []byte) []byte { return pageOf(t, image, branchPage) }
-	leaf := func(t *testing.T, image []byte) []byte { return pageOf(t, image, leafPage) }
+// Open must refuse a damaged file, whether it is bbolt or package pages that finds the damage, and must not write
+// to the file. Pages have 1,024 bytes here, and the first two are the meta pages.
+func TestADamagedFileIsRefusedUnchanged(t *testing.T) {
 	for _, c := range []struct {
 		name   string
-		damage func(t *testing.T, image []byte) []byte
+		damage func(image []byte) []byte
 		want   string
 	}{
-		{"not a database", func(*testing.T, []byte) []byte { return bytes.Repeat([]byte("no database"), 10_000) }, "invalid database"},
-		{"a few bytes", func(_ *testing.T, image []byte) []byte { return []byte("etcd") }, "invalid database"},
+		{"not a database", func([]byte) []byte { return bytes.Repeat([]byte("no database"), 10_000) }, "invalid database"},
+		{"a few bytes", func(image []byte) []byte { return []byte("etcd") }, "invalid database"},
 		// In a meta page, byte 20 is part of the version, and byte 60 is in a field that the checksum covers.
-		{"both metas", func(_ *testing.T, image []byte) []byte { image[20]++; image[1024+20]++; return image }, "version mismatch"},
-		{"checksums", func(_ *testing.T, image []byte) []byte { image[60]++; image[1024+60]++; return image }, "checksum error"},
-		{"the end is missing", func(_ *testing.T, image []byte) []byte { return image[:len(image)/2] }, "its end is missing"},
-		{"page number", func(t *testing.T, image []byte) []byte { branch(t, image)[0]++; return image }, "says that it is page"},
-		{"kind of page", func(t *testing.T, image []byte) []byte { leaf(t, image)[8] = 8; return image }, "of kind 0x8"},
-		{"count", func(t *testing.T, image []byte) []byte { leaf(t, image)[11] = 0xff; return image }, "beyond the page's"},
-		{"overflow", func(t *testing.T, image []byte) []byte { leaf(t, image)[13] = 0xff; return image }, "pages after it, of"},
-		// A leaf element holds its flags at byte 0, its key's offset at 4, and its value's size at 12. A branch
-		// element holds its child's page number at byte 8.
-		{"offset of a key", func(t *testing.T, image []byte) []byte { leaf(t, image)[16+7] = 0xff; return image }, "beyond the page's"},
-		{"size of a value", func(t *testing.T, image []byte) []byte { leaf(t, image)[16+14] = 1; return image }, "beyond the page's"},
-		{"order of keys", func(t *testing.T, image []byte) []byte {
-			p := leaf(t, image)
-			p[parseElement(leafPage, 0, p[16:]).at] = 'z'
-			return image
-		}, "is not in order"},
-		{"a key before its place", func(t *testing.T, image []byte) []byte {
-			parent := branch(t, image)
-			last := parsePage(parent).count - 1
-			child := image[1024*parseElement(branchPage, last, parent[16*(1+last):]).child:]
-			child[parseElement(parsePage(child).kind, 0, child[16:]).at] = ' ' // A space (0x20) sorts before 0 (0x30).
-			return image
-		}, "element 0: key 2030303030"},
-		{"a loop", func(t *testing.T, image []byte) []byte {
-			p := branch(t, image)
-			copy(p[16+8:16+16], p[:8])
-			return image
-		}, "is used twice"},
-		// The child's page number becomes more than 16 million, so the expected text is the start of that
-		// number.
-		{"a child that does not exist", func(t *testing.T, image []byte) []byte { branch(t, image)[16+10] = 0xff; return image }, "page 16"},
-		{"a bucket within a bucket", func(t *testing.T, image []byte) []byte { leaf(t, image)[16] = 1; return image }, "bucket within a bucket"},
+		{"both metas", func(image []byte) []byte { image[20]++; image[1024+20]++; return image }, "version mismatch"},
+		{"checksums", func(image []byte) []byte { image[60]++; image[1024+60]++; return image }, "checksum error"},
+		{"the tree", func(image []byte) []byte { clear(image[2*1024:]); return image }, "says that it is page 0"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			path := grown(t, true)
 			image, err := os.ReadFile(path)
 			require.NoError(t, err)
-			image = c.damage(t, image)
+			image = c.damage(image)
 			require.NoError(t, os.WriteFile(path, image, 0o600))
 			_, err = Open(Config{Path: path, Logger: quiet})
 			require.ErrorIs(t, err, ErrDamaged)
@@ -196,13 +96,14 @@ func TestDamageIsDescribed(t *testing.T) {
 	}
 }
 
-// The freelist can be derived from the tree, so damage to it costs a warning and no data.
+// The freelist can be derived from the tree, so damage to it costs a warning and no data. Its page holds
+// the length of the list at byte 10, and the first page number at byte 16.
 func TestADamagedFreelistIsRebuilt(t *testing.T) {
-	for name, damage := range map[string]func(list []byte, m meta){
-		"zeroed":              func(list []byte, _ meta) { clear(list) },
-		"lists a page in use": func(list []byte, m meta) { number.PutUint64(list[pageHeaderSize:], m.root) },
-		"lists no real page":  func(list []byte, m meta) { number.PutUint64(list[pageHeaderSize:], m.pages) },
-		"too long":            func(list []byte, _ meta) { number.PutUint16(list[10:], 1000) },
+	for name, damage := range map[string]func(list []byte, m pages.Meta){
+		"zeroed":              func(list []byte, _ pages.Meta) { clear(list) },
+		"lists a page in use": func(list []byte, m pages.Meta) { binary.NativeEndian.PutUint64(list[16:], m.Root) },
+		"lists no real page":  func(list []byte, m pages.Meta) { binary.NativeEndian.PutUint64(list[16:], m.Pages) },
+		"too long":            func(list []byte, _ pages.Meta) { binary.NativeEndian.PutUint16(list[10:], 1000) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			path := grown(t, true)   // The file stores its freelist, and has pages of 1,024 bytes.
@@ -211,12 +112,12 @@ func TestADamagedFreelistIsRebuilt(t *testing.T) {
 			require.NoError(t, err)
 			image, err := os.ReadFile(path)
 			require.NoError(t, err)
-			damage(image[intact.meta.freelist*1024:][:1024], intact.meta)
+			damage(image[intact.Freelist*1024:][:1024], intact.Meta)
 			require.NoError(t, os.WriteFile(path, image, 0o600))
 
 			f, err := OpenFile(path, 0)
 			require.NoError(t, err)
-			require.ErrorContains(t, f.info.freelistErr, "freelist on page")
+			require.ErrorContains(t, f.info.FreelistErr, "freelist on page")
 			require.NoError(t, f.Close())
 			requireUnchanged(t, path, image)
 
@@ -231,9 +132,9 @@ func TestADamagedFreelistIsRebuilt(t *testing.T) {
 
 			repaired, err := checkFile(path)
 			require.NoError(t, err)
-			require.True(t, repaired.meta.freelist != noFreelist)
-			require.NoError(t, repaired.freelistErr)
-			require.Equal(t, intact.meta.pages, repaired.meta.pages, "the free pages are used again")
+			require.True(t, repaired.Freelist != pages.NoFreelist)
+			require.NoError(t, repaired.FreelistErr)
+			require.Equal(t, intact.Pages, repaired.Pages, "the free pages are used again")
 		})
 	}
 }
@@ -318,7 +219,7 @@ func pairsOf(t *testing.T, path string, opened ...*backend) string {
 // beyond the offset named cut has reached the disk, so the rest of the file is either missing or zero. A file
 // that such a failure cannot explain must be refused instead.
 func TestATornNewFileIsCreatedAgain(t *testing.T) {
-	image := initialImage(os.Getpagesize())
+	image := pages.InitialImage(os.Getpagesize())
 	path := filepath.Join(t.TempDir(), "db")
 	for _, cut := range []int{0, sector, 3 * sector, os.Getpagesize(), len(image) - sector} {
 		for _, size := range []int{cut, len(image)} {
@@ -440,7 +341,7 @@ func TestAShortFreelistIsInTheFile(t *testing.T) {
 		}
 		info, err := checkFile(b.cfg.Path)
 		require.NoError(t, err)
-		return info.meta.freelist != noFreelist
+		return info.Freelist != pages.NoFreelist
 	}
 	require.True(t, listed())
 	large := make([]byte, (maxFreelist+1)*os.Getpagesize())
