@@ -189,7 +189,7 @@ func (n *node) end() {
 	}
 }
 
-// run is the node's main loop, and the only code that touches n.rn.
+// run is the node's main loop, and the only goroutine that touches n.rn.
 //
 // Operations on a nil channel block forever, so the loop disables a case of its select statement by
 // leaving the channel nil. The loop offers a Ready only after the application has called Advance for

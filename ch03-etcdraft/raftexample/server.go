@@ -167,7 +167,7 @@ func (s *Server) Done() <-chan struct{} { return s.done }
 // called until the Done channel is closed.
 func (s *Server) Err() error { return s.err }
 
-// run is the member's main loop, and the only code that touches n.
+// run is the member's main loop, and the only goroutine that touches n.
 func (s *Server) run(n *raftNode) {
 	defer close(s.done)
 	ticker := time.NewTicker(s.tick)

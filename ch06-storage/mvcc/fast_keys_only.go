@@ -13,24 +13,32 @@ func listFromIndex(
 ) (kvs []mvccpb.RawKeyValue, total int64) {
 	var missing []Revision // the records to fetch
 	var positions []int    // where each of them belongs in kvs
-	x.visit(iv, at, func(ki *keyIndex, rev Revision) {
+	x.visit(iv, at, func(m match) {
 		total++
 		if ro.Limit > 0 && total > ro.Limit {
 			return
 		}
-		if ki.leased || rev != ki.modified {
-			missing = append(missing, rev)
+		kv := x.recordWithoutValue(m)
+		if kv == nil {
+			missing = append(missing, m.rev)
 			positions = append(positions, len(kvs))
-			kvs = append(kvs, nil)
-			return
 		}
-		g := ki.lastGeneration()
-		kvs = append(kvs, encodePut(rev, g.created, g.ver, ki.key, nil, 0))
+		kvs = append(kvs, kv)
 	})
 
-	// Fetching may have to wait for the disk, so it must not happen while the index is locked.
 	for i, kv := range lookUp(missing, record) {
 		kvs[positions[i]] = kv.WithoutValue()
 	}
 	return kvs, total
+}
+
+// recordWithoutValue builds the record of m from the index, or returns nil if it has to be fetched.
+func (x *treeIndex) recordWithoutValue(m match) mvccpb.RawKeyValue {
+	x.mu.RLock()
+	defer x.mu.RUnlock()
+	if m.ki.leased || m.rev != m.ki.modified {
+		return nil
+	}
+	g := m.ki.lastGeneration()
+	return encodePut(m.rev, g.created, g.ver, m.ki.key, nil, 0)
 }

@@ -39,7 +39,8 @@ type keyIndex struct {
 	modified    Revision
 	generations []generation // oldest first
 
-	// leased says that one of the key's records has had a lease. Only fast_keys_only.go needs it.
+	// leased says that the key's newest record may have a lease. The flag is never cleared, so that undo
+	// need not restore it. Only fast_keys_only.go depends on it.
 	leased bool
 }
 
@@ -57,33 +58,14 @@ func (ki *keyIndex) isLive() bool { return len(ki.generations) > 0 && !ki.modifi
 // lastGeneration returns the key's newest generation, of which there must be at least one.
 func (ki *keyIndex) lastGeneration() *generation { return &ki.generations[len(ki.generations)-1] }
 
-// add makes rev the key's newest revision, and returns the generation that rev belongs to. If the key
-// does not exist, that is a new generation.
-func (ki *keyIndex) add(rev Revision) *generation {
-	if !ki.isLive() {
-		ki.generations = append(ki.generations, generation{})
-	}
-
-	g := ki.lastGeneration()
-	g.revs = append(g.revs, rev)
-	ki.setModified(rev)
-	return g
-}
-
-// setModified sets ki.modified to rev, which must be newer (invariant 1).
-func (ki *keyIndex) setModified(rev Revision) {
-	if rev.Compare(ki.modified) <= 0 {
-		panic(fmt.Sprintf("mvcc: revision %v of key %q does not come after %v", rev, ki.key, ki.modified))
-	}
-	ki.modified = rev
-}
-
 // put records a put at rev, and returns the key's create revision and version after the put.
 func (ki *keyIndex) put(rev Revision) (created, ver int64) {
-	g := ki.add(rev)
-	if g.ver == 0 {
-		g.created = rev.Main
+	if !ki.isLive() {
+		ki.generations = append(ki.generations, generation{created: rev.Main})
 	}
+	ki.add(rev)
+
+	g := ki.lastGeneration()
 	g.ver++
 	return g.created, g.ver
 }
@@ -94,6 +76,31 @@ func (ki *keyIndex) tombstone(rev Revision) {
 		panic(fmt.Sprintf("mvcc: deletion at %v of key %q, which does not exist", rev, ki.key))
 	}
 	ki.add(rev)
+}
+
+// restore records a change that was read from disk. A compaction may have removed the earlier changes of
+// its generation, so the create revision and the version come from the record, and even a tombstone may
+// begin a generation.
+func (ki *keyIndex) restore(rev Revision, created, ver int64) {
+	if !ki.isLive() {
+		ki.generations = append(ki.generations, generation{})
+	}
+	ki.add(rev)
+
+	if !rev.Tombstone {
+		g := ki.lastGeneration()
+		g.created, g.ver = created, ver
+	}
+}
+
+// add appends rev to the last generation, and makes it the key's newest revision.
+func (ki *keyIndex) add(rev Revision) {
+	if rev.Compare(ki.modified) <= 0 {
+		panic(fmt.Sprintf("mvcc: revision %v does not come after %v (invariant 1)", rev, ki.modified))
+	}
+	g := ki.lastGeneration()
+	g.revs = append(g.revs, rev)
+	ki.modified = rev
 }
 
 // get returns the revision of the record that a read at main revision at should see. It reports false
@@ -154,7 +161,7 @@ func (ki *keyIndex) forget(rev Revision) {
 	panic(fmt.Sprintf("mvcc: compaction drops %v, which the index of key %q does not hold", rev, ki.key))
 }
 
-// undo takes back the key's newest change.
+// undo reverts the key's newest change.
 func (ki *keyIndex) undo() {
 	g := ki.lastGeneration()
 	if !ki.modified.Tombstone {
@@ -183,8 +190,8 @@ func deleteAt[T any](s []T, i int) []T {
 		return slices.Delete(s, i, i+1)
 	}
 
-	// A compaction may remove the first element a million times, so the others must not be moved each
-	// time. They are copied only when their number falls to a power of two, to release the unused memory.
+	// A compaction may remove the first element a million times, so removing it must be cheap. To
+	// release the unused memory, the remaining elements are copied when their number falls to a power of two.
 	s = s[1:]
 	if n := len(s); n&(n-1) == 0 {
 		return slices.Clone(s)

@@ -150,6 +150,21 @@ func TestCompactingAKeyWithALongHistory(t *testing.T) {
 	require.Equal(t, []generation{{created: 2, ver: revisions, revs: []Revision{{Main: 1001}}}}, ki.generations)
 }
 
+// The same holds for a key that was created and deleted many times. Removing its oldest generation must not
+// move the others.
+func TestCompactingAKeyWithManyGenerations(t *testing.T) {
+	var ki keyIndex
+	for i := range int64(100) {
+		ki.put(Revision{Main: i + 2})
+		ki.tombstone(Revision{Main: i + 2, Sub: 1, Tombstone: true})
+	}
+
+	second := &ki.generations[1]
+	ki.forget(Revision{Main: 2})
+	ki.forget(Revision{Main: 2, Sub: 1, Tombstone: true})
+	require.Same(t, second, &ki.generations[0])
+}
+
 func sortByRevision(all []unneeded) {
 	slices.SortFunc(all, func(a, b unneeded) int { return a.rev.Compare(b.rev) })
 }

@@ -130,7 +130,7 @@ func rangeKeys(
 	var kvs []mvccpb.RawKeyValue
 	var total int64
 	if ro.KeysOnly && !iv.IsPoint() {
-		kvs, total = listFromIndex(x, record, iv, at, ro)
+		kvs, total = listFromIndex(x, record, iv, at, ro) // This only saves time when there are many keys.
 	} else {
 		kvs, total = readRecords(x, record, iv, at, ro)
 	}

@@ -50,7 +50,7 @@ func (x *treeIndex) mustFind(key []byte, why string) *keyIndex {
 }
 
 // findOrAdd is like [treeIndex.find], but adds the key if it is missing. It stores a copy of the key,
-// because the caller may reuse its buffer.
+// because the caller may reuse its buffer. The caller must hold mu for writing.
 func (x *treeIndex) findOrAdd(key []byte) *keyIndex {
 	ki := &keyIndex{key: key}
 	if existing, found := x.tree.Get(ki); found {
@@ -78,20 +78,16 @@ func (x *treeIndex) tombstone(key []byte, rev Revision) {
 	x.mustFind(key, "delete").tombstone(rev)
 }
 
-// restore records a change that was read from disk. Unlike [treeIndex.put], it takes the create revision
-// and the version from the record, because a compaction may have removed the key's earlier changes.
+// restore records a change that was read from disk.
 func (x *treeIndex) restore(c restoredChange) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	ki := x.findOrAdd(c.key)
 	ki.leased = ki.leased || c.leased
-	g := ki.add(c.rev)
-	if !c.rev.Tombstone {
-		g.created, g.ver = c.created, c.ver
-	}
+	ki.restore(c.rev, c.created, c.ver)
 }
 
-// undo takes back the newest change to key, when the transaction that made the change is aborted.
+// undo reverts the newest change to key, when the transaction that made the change is aborted.
 func (x *treeIndex) undo(key []byte) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -152,10 +148,10 @@ func (x *treeIndex) get(key []byte, at int64) (Revision, bool) {
 // in key order. If limit is positive, it returns at most that many. It also returns the total number
 // of matching records, regardless of the limit.
 func (x *treeIndex) Revisions(iv interval.Interval, at, limit int64) (revs []Revision, total int64) {
-	x.visit(iv, at, func(_ *keyIndex, rev Revision) {
+	x.visit(iv, at, func(m match) {
 		total++
 		if limit <= 0 || total <= limit {
-			revs = append(revs, rev)
+			revs = append(revs, m.rev)
 		}
 	})
 	return revs, total
@@ -163,39 +159,48 @@ func (x *treeIndex) Revisions(iv interval.Interval, at, limit int64) (revs []Rev
 
 // count returns the number of keys in iv that exist at the given revision.
 func (x *treeIndex) count(iv interval.Interval, at int64) (total int64) {
-	x.visit(iv, at, func(*keyIndex, Revision) { total++ })
+	x.visit(iv, at, func(match) { total++ })
 	return total
 }
 
 // keys returns the keys in iv that exist at the given revision. They share memory with the index, so
 // they must not be modified.
 func (x *treeIndex) keys(iv interval.Interval, at int64) (keys [][]byte) {
-	x.visit(iv, at, func(ki *keyIndex, _ Revision) { keys = append(keys, ki.key) })
+	x.visit(iv, at, func(m match) { keys = append(keys, m.ki.key) })
 	return keys
 }
 
 // chunkKeys is how many keys a scan examines before it releases the lock, so that a writer never has
-// to wait for a whole scan.
+// to wait for the whole of a reader's scan.
 const chunkKeys = 512
 
-// visit calls fn, in key order, for each key in iv that exists at the given revision. It passes the
-// key's history, and the revision of the record that a read should see. The index is locked during
-// each call.
-func (x *treeIndex) visit(iv interval.Interval, at int64, fn func(*keyIndex, Revision)) {
+// A match is a key that a scan has found, together with the revision of the record that the read should see.
+type match struct {
+	ki  *keyIndex
+	rev Revision
+}
+
+// visit calls fn, in key order, for each key in iv that exists at the given revision. The index is not
+// locked during the calls, because appending to a long result can take milliseconds. Therefore fn must
+// lock it before reading any field of the keyIndex other than the key, which never changes.
+func (x *treeIndex) visit(iv interval.Interval, at int64, fn func(match)) {
+	var chunk []match
 	next := &keyIndex{key: iv.Begin()}
 	for next != nil {
-		next = x.visitChunk(iv, next, at, fn)
+		chunk, next = x.appendChunk(chunk[:0], iv, next, at)
+		for _, m := range chunk {
+			fn(m)
+		}
 	}
 }
 
-// visitChunk does the work of [treeIndex.visit] for up to chunkKeys keys, beginning with from. It returns
-// the key with which the next chunk begins, or nil if it has reached the end of iv.
-func (x *treeIndex) visitChunk(
-	iv interval.Interval, from *keyIndex, at int64, fn func(*keyIndex, Revision),
-) (next *keyIndex) {
+// appendChunk examines up to chunkKeys keys of iv, beginning with from, and appends to chunk those that
+// exist at the given revision. It also returns the first key of the next chunk, or nil at the end of iv.
+func (x *treeIndex) appendChunk(chunk []match, iv interval.Interval, from *keyIndex, at int64) ([]match, *keyIndex) {
 	x.mu.RLock()
 	defer x.mu.RUnlock()
 
+	var next *keyIndex
 	examined := 0
 	x.tree.AscendGreaterOrEqual(from, func(ki *keyIndex) bool {
 		if !iv.EndsAfter(ki.key) {
@@ -208,9 +213,9 @@ func (x *treeIndex) visitChunk(
 
 		examined++
 		if rev, exists := ki.get(at); exists {
-			fn(ki, rev)
+			chunk = append(chunk, match{ki, rev})
 		}
 		return true
 	})
-	return next
+	return chunk, next
 }

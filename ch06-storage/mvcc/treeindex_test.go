@@ -11,27 +11,30 @@ import (
 	"pgregory.net/rapid"
 )
 
-// A scan releases the lock after each chunk, even if all keys in the chunk have been deleted. The next chunk
-// must begin in the right place, although a compaction has meanwhile removed the key at which the scan stopped.
+// Writers must be able to change the index in the middle of a scan, even if most keys have been deleted. Here a
+// compaction removes the very key at which the first chunk stopped, and the scan must still find each key once.
 func TestAScanLetsWritersInBetweenChunks(t *testing.T) {
+	const last = chunkKeys + 1
 	x := newTreeIndex()
-	for i := range chunkKeys + 2 {
+	for i := range last + 1 {
 		x.put(benchKey(i), Revision{Main: 2, Sub: int32(i)}, false)
 	}
-	for i := range chunkKeys + 1 { // Only the last key is left.
+	for i := 1; i < last; i++ { // Only the first and the last key are left.
 		x.tombstone(benchKey(i), Revision{Main: 3, Sub: int32(i), Tombstone: true})
 	}
 
 	const at = 4
-	var found [][]byte
-	collect := func(ki *keyIndex, _ Revision) { found = append(found, ki.key) }
-	next := x.visitChunk(interval.All(), new(keyIndex), at, collect)
-	require.Empty(t, found, "the first chunk should end before the last key")
+	chunk, _ := x.appendChunk(nil, interval.All(), new(keyIndex), at)
+	require.Len(t, chunk, 1, "deleted keys should count toward the size of a chunk")
 
-	compactIndex(x, at)
-	x.put([]byte("written after the scan began"), Revision{Main: at + 1}, false)
-	require.Nil(t, x.visitChunk(interval.All(), next, at, collect))
-	require.Equal(t, [][]byte{benchKey(chunkKeys + 1)}, found)
+	var found [][]byte
+	x.visit(interval.All(), at, func(m match) {
+		require.True(t, x.mu.TryLock(), "the scan should not hold the lock")
+		x.mu.Unlock()
+		compactIndex(x, at)
+		found = append(found, m.ki.key)
+	})
+	require.Equal(t, [][]byte{benchKey(0), benchKey(last)}, found)
 }
 
 // plainHistory is a simple model of the key index. It keeps a list of all changes to each key.

@@ -133,7 +133,8 @@ func (t *storeTxnWrite) End() {
 	keysTotal.Add(float64(t.keys))
 }
 
-// publish advances the store's revision, which makes the changes visible, and calls the hooks.
+// publish advances the store's revision, which makes the changes visible. It then calls Config.OnCommit,
+// through which the watchers learn of the changes.
 func (t *storeTxnWrite) publish() {
 	s := t.s
 	s.mu.Lock()

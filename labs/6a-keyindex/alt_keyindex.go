@@ -6,30 +6,18 @@ package mvcc
 
 import "slices"
 
-// add makes rev the key's newest revision, and returns its generation. This version creates a new
-// generation with rev already in it.
-func (ki *keyIndex) add(rev Revision) *generation {
+// put records a put at rev, and returns the create revision and the version. This version does not use
+// add, and creates a new generation with rev already in it.
+func (ki *keyIndex) put(rev Revision) (created, ver int64) {
 	if ki.isLive() {
 		open := ki.lastGeneration()
 		open.revs = append(open.revs, rev)
+		open.ver++
 	} else {
-		ki.generations = append(ki.generations, generation{revs: []Revision{rev}})
+		ki.generations = append(ki.generations, generation{created: rev.Main, ver: 1, revs: []Revision{rev}})
 	}
-	ki.setModified(rev)
-	return ki.lastGeneration()
-}
-
-// put records a put at rev, and returns the create revision and the version. This version computes them
-// before it adds the revision.
-func (ki *keyIndex) put(rev Revision) (created, ver int64) {
-	created, ver = rev.Main, 1
-	if ki.isLive() {
-		open := ki.lastGeneration()
-		created, ver = open.created, open.ver+1
-	}
-	g := ki.add(rev)
-	g.created, g.ver = created, ver
-	return created, ver
+	ki.modified = rev
+	return ki.lastGeneration().created, ki.lastGeneration().ver
 }
 
 // findGeneration returns the newest generation that had begun by revision at, or nil. This version

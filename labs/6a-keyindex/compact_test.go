@@ -7,7 +7,7 @@ import (
 	"insideetcd/labs/internal/explain"
 )
 
-// The tests in this file belong to task 6A.3, which is about reads and compaction.
+// The tests in this file belong to task 6A.2, which is about reads and compaction.
 
 var diskLabel = lang.Text{EN: "k on disk", ZH: "k在磁碟上的記錄"}
 

@@ -7,15 +7,17 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// The tests in this file belong to task 6A.1, which is about the generations of a key.
+// The tests in this file belong to task 6A.1, and check the generations of a key.
 
-var generationsLabel = lang.Text{EN: `generations of "k"`, ZH: "k的generation"}
-
-// expectGenerations checks the generations of k in a store with the given history.
+// expectGenerations runs the given transactions on an empty store, and checks the generations of k.
 func expectGenerations(t *testing.T, want string, history ...txn) {
 	t.Helper()
-	s := stored(t, history...)
-	expect(s, ruleGenerations, generationsLabel, want, fmt.Sprint(s.Generations([]byte("k"))))
+	s := newStore(t)
+	for _, changes := range history {
+		s.do(changes...)
+	}
+	label := lang.Text{EN: `generations of "k"`, ZH: "k的generation"}
+	expect(s, ruleGenerations, label, want, fmt.Sprint(s.Generations([]byte("k"))))
 }
 
 // Deleting a key ends its generation, and the next put begins a new one.
@@ -41,16 +43,4 @@ func TestAnOpenGenerationIsTheLast(t *testing.T) {
 // generation, in which "3.0" is the first change of revision 3, and a † marks a tombstone.
 func TestOneTransactionMayEndAGenerationAndBeginOne(t *testing.T) {
 	expectGenerations(t, "[[2.0 3.0†] [3.1 4.0]]", txn{"+k"}, txn{"-k", "+k"}, txn{"+k"})
-}
-
-// A compaction at revision 3 removes the put at 2, but keeps the deletion at 3. A restart then finds a tombstone
-// as the first record of k. That tombstone is all that is left of the first generation.
-func TestATombstoneMayBeAWholeGeneration(t *testing.T) {
-	m := newModel()
-	m.apply(txn{"+k"})
-	m.apply(txn{"-k"})
-	m.apply(txn{"+k"})
-	m.compact(3)
-	s := storedModel(t, m)
-	expect(s, ruleGenerations, generationsLabel, "[[3.0†] [4.0]]", fmt.Sprint(s.Generations([]byte("k"))))
 }

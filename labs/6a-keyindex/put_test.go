@@ -6,7 +6,7 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// The tests in this file belong to task 6A.2, which is about the version and the create revision.
+// The tests in this file belong to task 6A.1, and check the version and the create revision.
 
 var recordLabel = lang.Text{EN: "the record", ZH: "寫入的記錄"}
 

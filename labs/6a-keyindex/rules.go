@@ -18,8 +18,8 @@ var (
 		ZH: "version和create_revision：鍵存在時，put把version加1，create_revision不變；鍵不存在時，put開始一個新的generation，version從1算起（書中§6.2.1，generation）",
 	})
 	ruleCompacted = explain.Rule(lang.Text{
-		EN: "compacted puts still count: `ver` and `created` include the puts that are no longer in `revs` (task 6A.2)",
-		ZH: "被壓縮清除的put也要算在內：它們雖然不在`revs`中了，`ver`和`created`卻不受影響（任務6A.2）",
+		EN: "compacted puts still count: `ver` and `created` include the puts that are no longer in `revs` (task 6A.1)",
+		ZH: "被壓縮清除的put也要算在內：它們雖然不在`revs`中了，`ver`和`created`卻不受影響（任務6A.1）",
 	})
 	ruleAbort = explain.Rule(lang.Text{
 		EN: "an aborted put leaves no trace: the open generation is the same as before (book §6.2.1, storeTxnWrite)",

@@ -63,7 +63,7 @@ func Damaged(offset uint64, err error) error {
 }
 
 // NewestMeta returns the meta page that bbolt would use. Of the file's two meta pages, that is the
-// newest one that is valid.
+// newest one that is valid. It fails if neither is valid, or if size, the length of the file, is too small.
 func NewestMeta(file io.ReaderAt, size int64) (Meta, error) {
 	if size == 0 {
 		return Meta{}, errors.New("the file is empty, so nothing was ever stored in it")

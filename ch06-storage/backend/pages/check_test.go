@@ -48,7 +48,7 @@ func TestALongFreelist(t *testing.T) {
 	put(page{id: 0, kind: metaPage}, m.append(nil))
 	put(page{id: 2, kind: leafPage}, nil)
 	list := number.AppendUint64(nil, free)
-	for i := range uint64(free) {
+	for i := range uint64(free) { // In descending order, a length that is misread as a page number appears twice.
 		list = number.AppendUint64(list, m.Pages-1-i)
 	}
 	put(page{id: 3, kind: freelistPage, count: 0xFFFF, overflow: listPages - 1}, list)
