@@ -30,15 +30,15 @@ var (
 		ZH: "在revision r讀取：在main revision不超過r的變更中找出最新的一個；它是put，鍵才存在（書中§6.2.1，keyIndex）",
 	})
 	ruleKeep = explain.Rule(lang.Text{
-		EN: "compaction at C keeps everything from C on, and what a read at C finds: everything else is removed (book §6.2.1, compaction)",
-		ZH: "壓縮到revision C：C及之後的變更全部保留；更早的變更，只保留在C讀取時會讀到的那次put（書中§6.2.1，壓縮）",
+		EN: "compaction at C keeps everything from C on, and what a read at C finds: everything else is removed (task 6A.2)",
+		ZH: "壓縮到revision C：C及之後的變更全部保留；更早的變更，只保留在C讀取時會讀到的那次put（任務6A.2）",
 	})
 	ruleEvent = explain.Rule(lang.Text{
-		EN: "compaction at C keeps everything from C on: a deletion at revision C is one of that revision's events (regression S7; book §6.2.1, compaction)",
-		ZH: "位於C的墓碑要保留：壓縮到revision C之後，從C開始的watch仍然要收到這個刪除事件（final/test/REGRESSIONS.md中的S7；書中§6.2.1，壓縮）",
+		EN: "compaction at C keeps everything from C on: a deletion at revision C is one of that revision's events (regression S7; task 6A.2)",
+		ZH: "位於C的墓碑要保留：壓縮到revision C之後，從C開始的watch仍然要收到這個刪除事件（final/test/REGRESSIONS.md中的S7；任務6A.2）",
 	})
 	ruleSame = explain.Rule(lang.Text{
-		EN: "one transaction may delete and put the same key: what matters is each individual change, not the transaction as a whole (regression S9; book §6.2.1, compaction)",
-		ZH: "一個交易可以先刪除一個鍵，再put它：這些變更的main revision相同，但要逐個判斷（final/test/REGRESSIONS.md中的S9；書中§6.2.1，壓縮）",
+		EN: "one transaction may delete and put the same key: what matters is each individual change, not the transaction as a whole (regression S9; task 6A.2)",
+		ZH: "一個交易可以先刪除一個鍵，再put它：這些變更的main revision相同，但要逐個判斷（final/test/REGRESSIONS.md中的S9；任務6A.2）",
 	})
 )
