@@ -393,16 +393,23 @@ func TestDebiansEtcdSendsAndReceivesASnapshot(t *testing.T) {
 	http.DefaultClient.CloseIdleConnections()
 }
 
-// sendBack lets our node lead and send the database to the second of Debian's members, which starts
+// sendBack lets our node lead and send the database to Debian's follower, which starts again
 // with an empty disk.
 func (d *mixed) sendBack(database []byte) {
 	d.ours.mu.Lock()
 	d.ours.database = database
 	d.ours.mu.Unlock()
+
+	// The follower must stop before our node leads. If it acknowledged an entry first, our next heartbeat
+	// would tell it to commit an entry that it has lost, which makes etcd panic.
+	lost := d.theirs[0]
+	if lost.id == d.ours.leader() {
+		lost = d.theirs[1]
+	}
+	lost.Kill()
 	d.ours.raft.TransferLeadership(d.t.Context(), uint64(d.ours.leader()), uint64(d.ours.id))
 	d.ours.wait("to lead", func() bool { return d.ours.leader() == d.ours.id })
-	lost := d.theirs[1]
-	lost.Kill()
+
 	lost.Args = append(lost.Args, "--data-dir", d.t.TempDir(), "--initial-cluster-state", "existing")
 	require.NoError(d.t, lost.Launch())
 	text := func() string {
