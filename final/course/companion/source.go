@@ -62,6 +62,13 @@ func (c *code) fold(kinds []walk.LineKind) {
 	}
 }
 
+// introduce puts a sentence in Markdown above the first line of c. It does nothing if either of them is missing.
+func (c *code) introduce(sentence string) {
+	if c != nil && sentence != "" {
+		c.Lines[0].Notes = []note{{HTML: markdown(sentence), Above: true}}
+	}
+}
+
 // lineAt returns the line at a place in etcd's source, or nil if c does not contain it.
 func (c *code) lineAt(place walk.Place) *codeLine {
 	i := place.Line - c.Lines[0].N

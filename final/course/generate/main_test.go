@@ -37,7 +37,8 @@ func (l *Log) Append()    {}
 func repository() fstest.MapFS {
 	en := strings.ReplaceAll("# 2.2 Log\n\nSee [2.1](2.1.md#think).\n\n- Why?\n\n"+
 		"## Try it\n\n~~~\ngo run ./x\n~~~\n\n~~~\ngrows\n~~~\n\nLook.\n\n"+
-		"## 1. A · log/log.go ~Log.Append~\n\nOne.\n\n## 2. B · log/log.go ~Log.term~\n"+
+		"## 1. A\n<!-- ours: log/log.go Log.Append -->\n<!-- differs: It batches. -->\n\nOne.\n\n"+
+		"## 2. B\n<!-- ours: log/log.go Log.term -->\n"+
 		"<!-- recording: put-leader -->\n<!-- code: term -->\n\nTwo.\n\n"+
 		"## How this project differs from etcd\n\nLittle.\n\n## Think\n\n1. Why?\n\n<details><summary>Answer</summary>\n\nSo.\n\n</details>\n", "~", "`")
 	zh := strings.NewReplacer(
@@ -81,7 +82,8 @@ func TestAWalkGetsItsCodeAndLinksToEtcd(t *testing.T) {
 	files := generateTwice(t, walks, repository())
 	for _, want := range []string{
 		"[第2章](../../README.zh-CN.md) ｜ 简体 · [繁體](../zh-TW/2.2.md) · [English](../en/2.2.md)",
-		"## 1. A · [log/log.go](../../log/log.go) `Log.Append`\n\n一条消息。",
+		"## 1. A · `Save`\n", "## 2. B\n", "一条消息。",
+		"[log/log.go](../../log/log.go)中的`Log.Append`。It batches.\n\n```go",
 		// Lab 2.2 asks the reader to write Log.Append, so the excerpt is marked as a solution.
 		"<!-- generated code, a solution of 2.2 -->\n本项目对应的代码",
 		"## 本项目与etcd的不同\n\n<!-- generated -->\n<details>",
@@ -143,12 +145,12 @@ func TestAGuideListsTheQuestions(t *testing.T) {
 func TestAnOutdatedStopIsReported(t *testing.T) {
 	for _, c := range []struct{ file, old, new, want string }{
 		{"ch02/log/log.go", "Append()", "Grow()", "en/2.2.md:19: log/log.go declares no Log.Append"},
-		{"ch02/book/en/2.2.md", "code: term", "code: gone", `en/2.2.md:23: the code has no lines "gone"`},
+		{"ch02/book/en/2.2.md", "code: term", "code: gone", `en/2.2.md:25: the code has no lines "gone"`},
 		{walk.BridgeFile, "log.Log.term", "log.Log.last",
-			"en/2.2.md:23: add a row with log.Log.term to " + walk.BridgeFile},
+			"en/2.2.md:25: add a row with log.Log.term to " + walk.BridgeFile},
 		// This comment asks the page to highlight "Append()", but its section shows the code of Log.term.
 		{"ch02/book/en/2.2.md", "Two.", "Two.\n\n<!-- cue: It grows. | log | grown | | Append() -->",
-			`en/2.2.md:29: the code has no lines "Append()"`},
+			`en/2.2.md:32: the code has no lines "Append()"`},
 	} {
 		top := repository()
 		edit(top, c.file, c.old, c.new)

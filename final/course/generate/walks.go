@@ -17,7 +17,7 @@ import (
 
 var (
 	chapterWord = lang.Text{EN: "Chapter %c", ZH: "第%c章"}
-	ourCode     = lang.Text{EN: "This project's code, in %s:", ZH: "本專案對應的程式碼在%s："}
+	ourCode     = lang.Text{EN: "This project's code is `%s`, in %s. %s", ZH: "本專案對應的程式碼是%[2]s中的`%[1]s`。%[3]s"}
 	unfold      = lang.Text{EN: "Show the differences", ZH: "展開"}
 	inEtcd      = lang.Text{EN: "In etcd's source: %s", ZH: "etcd的原始碼：%s"}
 	bothTimes   = lang.Text{EN: "3.3 %s · today (3.7) %s", ZH: "3.3 %s · 現在（3.7） %s"}
@@ -139,6 +139,7 @@ func walksIn(top fs.FS, l lang.Language) ([]walk.Walk, error) {
 // stopCode holds the language-independent parts of a [walk.Stop].
 type stopCode struct {
 	file     string   // the file that contains the stop's declaration
+	symbol   string   // the name of the declaration
 	source   string   // the whole declaration
 	excerpt  []string // the lines of code to show
 	omitted  bool     // see walk.Stop.NoExcerpt
@@ -156,7 +157,8 @@ func codeOf(top fs.FS, bridge walk.Bridge, w walk.Walk, s walk.Stop) (stopCode, 
 		return stopCode{file: s.Path}, err
 	}
 
-	c := stopCode{file: d.File, source: d.Source, omitted: s.NoExcerpt, rows: bridge.About(w, d.File, s.Symbol)}
+	c := stopCode{file: d.File, symbol: s.Symbol, source: d.Source, omitted: s.NoExcerpt}
+	c.rows = bridge.About(w, d.File, s.Symbol)
 	c.excerpt, err = d.Excerpt(s.Spans)
 	if err != nil {
 		return c, fmt.Errorf("%s:%d: %w", w.File(), s.Line, err)
@@ -207,18 +209,8 @@ func walkParts(w walk.Walk, code []stopCode, bridge walk.Bridge, functions []wal
 
 		case walk.AtStop:
 			stop, c := w.Stops[s.Stop-1], code[s.Stop-1]
-			file := linkTo(w.File(), stop.Path, c.file)
-			heading = fmt.Sprintf("## %d. %s · %s `%s`", s.Stop, s.Heading, file, stop.Symbol)
-			if stop.Recording != "" {
-				heading += "\n<!-- recording: " + stop.Recording + " -->"
-			}
-			if stop.NoExcerpt {
-				heading += "\n" + walk.NoExcerptComment
-			}
-			for _, span := range stop.Spans {
-				heading += "\n<!-- code: " + span.String() + " -->"
-			}
-			parts = append(parts, heading, text, generated("", counterparts(c.rows, w.In)), excerpt(w, c))
+			links := generated("", counterparts(c.rows, w.In))
+			parts = append(parts, stopHeading(s, stop, c.rows), text, links, excerpt(w, c, stop.Difference))
 
 			// The table at the end of the page repeats a row of this stop only if the row has a note.
 			rows = slices.DeleteFunc(rows, func(r walk.Row) bool {
@@ -243,6 +235,34 @@ func walkParts(w walk.Walk, code []stopCode, bridge walk.Bridge, functions []wal
 	return parts
 }
 
+// stopHeading returns the heading of a stop, followed by the comments about its code. The heading names the first of
+// etcd's declarations in rows.
+func stopHeading(s walk.Section, stop walk.Stop, rows walk.Bridge) string {
+	heading := fmt.Sprintf("## %d. %s", s.Stop, s.Heading)
+	for _, place := range slices.Concat(rows.Places()) {
+		if place.Symbol != "" {
+			heading += " · `" + place.Symbol + "`"
+			break
+		}
+	}
+
+	comment := func(name, value string) {
+		if value != "" {
+			heading += "\n<!-- " + name + ": " + value + " -->"
+		}
+	}
+	comment("ours", stop.Path+" "+stop.Symbol)
+	comment("differs", stop.Difference)
+	comment("recording", stop.Recording)
+	if stop.NoExcerpt {
+		heading += "\n" + walk.NoExcerptComment
+	}
+	for _, span := range stop.Spans {
+		comment("code", span.String())
+	}
+	return heading
+}
+
 // lessonParts returns the headings and texts of a lesson, with code after each excerpt comment.
 func lessonParts(w walk.Walk, code []stopCode) (parts []string) {
 	for _, s := range w.Sections {
@@ -252,7 +272,7 @@ func lessonParts(w walk.Walk, code []stopCode) (parts []string) {
 		parts = append(parts, walk.ExcerptComment.ReplaceAllStringFunc(s.Text.Markdown, func(comment string) string {
 			c := code[0]
 			code = code[1:]
-			return comment + "\n" + excerpt(w, c)
+			return comment + "\n" + excerpt(w, c, "")
 		}))
 	}
 	return parts
@@ -325,18 +345,20 @@ func languageLinks(in lang.Language, file func(lang.Language) string) string {
 	return strings.Join(links, " · ")
 }
 
-// excerpt formats the code in c as a Markdown code block for the page w. If the code is the solution to a
-// lab exercise, the marker comment before the block names the lab, so that "labs start" can remove the block.
-func excerpt(w walk.Walk, c stopCode) string {
+// excerpt formats the code in c as a Markdown code block for the page w, below a line that says where the code is and
+// how it differs from etcd's. If the code is the solution to a lab exercise, the marker comment before the block names
+// the lab, so that "labs start" can remove the block.
+func excerpt(w walk.Walk, c stopCode, difference string) string {
+	file := linkTo(w.File(), strings.TrimPrefix(c.file, w.Chapter+"/"), c.file)
+	source := strings.TrimSpace(fmt.Sprintf(ourCode.In(w.In), c.symbol, file, difference))
 	if c.omitted {
-		return ""
+		return generated("code", source)
 	}
 
 	marker := "code"
 	if c.labs != nil {
 		marker += ", a solution of " + strings.Join(c.labs, " ")
 	}
-	source := fmt.Sprintf(ourCode.In(w.In), linkTo(w.File(), strings.TrimPrefix(c.file, w.Chapter+"/"), c.file))
 	language := strings.TrimPrefix(path.Ext(c.file), ".")
 	code := c.comments.Translate(strings.Join(c.excerpt, "\n"), w.In)
 	return generated(marker, source+"\n\n```"+language+"\n"+code+"\n```")

@@ -27,13 +27,11 @@ var (
 
 var (
 	pageID      = regexp.MustCompile(`^(\d(?:\.\d)*)(?:[a-z]|-[a-z0-9-]+)?$`)
-	stopHeading = regexp.MustCompile("^(\\d+)\\. (.+) · \\[?([^] ]+)\\S* `([^`]+)`$") // the path may be a link
-	spanComment = regexp.MustCompile(`^<!-- code: (.+) -->$`)
+	stopHeading = regexp.MustCompile("^(\\d+)\\. (.+?)(?: · `([^`]+)`)?$")
+	stopComment = regexp.MustCompile(`^<!-- (ours|differs|recording|no excerpt|code)(?:: (.+))? -->$`)
 	question    = regexp.MustCompile(`(?m)^- (.*[?？])(?: ?[(（].*)?$`)
 	numbered    = regexp.MustCompile(`(?m)^\d+\. `)
 	generated   = regexp.MustCompile(`(?s)<!-- generated[^>]*-->\n.*?<!-- end -->`)
-
-	recordingComment = regexp.MustCompile(`^<!-- recording: (\S+) -->\n`)
 
 	// codeBlock matches a code block, and captures the word after the opening backquotes and the contents.
 	codeBlock = regexp.MustCompile("(?ms)^```(\\w*)\n(.*?)\n```$")
@@ -157,23 +155,31 @@ func (r *reader) stop(s *Section) {
 		r.add(s.Line, "stop %s is number %d", heading[1], s.Stop)
 	}
 
-	stop := Stop{Path: heading[3], Symbol: heading[4], Line: s.Line}
-	if m := recordingComment.FindStringSubmatch(s.Text.Markdown); m != nil {
-		_, rest := s.Text.cutLine()
-		stop.Recording, s.Text = m[1], rest.trim()
-	}
-	if first, rest := s.Text.cutLine(); first == NoExcerptComment {
-		stop.NoExcerpt = true
-		s.Text = rest.trim()
-	}
+	stop := Stop{EtcdSymbol: heading[3], Line: s.Line}
 	for {
 		first, rest := s.Text.cutLine()
-		m := spanComment.FindStringSubmatch(first)
+		m := stopComment.FindStringSubmatch(first)
 		if m == nil {
 			break
 		}
-		stop.Spans = append(stop.Spans, parseSpan(m[1]))
 		s.Text = rest.trim()
+
+		switch name, value := m[1], m[2]; name {
+		case "ours":
+			stop.Path, stop.Symbol, _ = strings.Cut(value, " ")
+		case "differs":
+			stop.Difference = value
+		case "recording":
+			stop.Recording = value
+		case "no excerpt":
+			stop.NoExcerpt = true
+		case "code":
+			stop.Spans = append(stop.Spans, parseSpan(value))
+		}
+	}
+
+	if stop.Symbol == "" {
+		r.add(s.Line, "name this project's declaration below the heading: <!-- ours: folder/file.go Type.method -->")
 	}
 	r.walk.Stops = append(r.walk.Stops, stop)
 }

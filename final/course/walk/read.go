@@ -126,6 +126,9 @@ func compare(w, english Walk) error {
 		if !w.IsLesson() && (stop.Path != english.Stops[i].Path || stop.Symbol != english.Stops[i].Symbol) {
 			e.add(stop.Line, "stop %d is not the one of the English walk", i+1)
 		}
+		if (stop.Difference == "") != (english.Stops[i].Difference == "") {
+			e.add(stop.Line, "only one language says how our code differs at stop %d", i+1)
+		}
 	}
 	return e.joined()
 }

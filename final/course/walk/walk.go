@@ -1,7 +1,7 @@
 // Package walk parses the walks and the lessons.
 //
 // A walk is a short guided reading that starts from a section of the book, explains how etcd does
-// the work, and visits a few places in this project's code (its stops). It is written in two
+// the work, and visits a few places in the code (its stops). It is written in two
 // languages with the same structure, for example in a chapter's book/en/2.2.md and book/zh-TW/2.2.md.
 // A long section has several walks, such as 3.1.5a and 3.1.5b. A walk that explains a design
 // decision is named after its section and its subject, as in 6.2.1-btree, and its title is a question.
@@ -11,7 +11,9 @@
 //	# 2.2 Log replication                          the title, or "# Why a B+ tree, and not an LSM tree?"
 //	- When is an entry committed? (stop 4)         an introduction that lists the questions to be answered
 //	## Try it                                      a command to run
-//	## 4. Commit · paper/log.go `Server.commit`    a stop, with its subject, its declaration and an explanation
+//	## 4. Commit · `raft.maybeCommit`              a stop and its subject; go generate adds etcd's name for it
+//	<!-- ours: paper/log.go Server.commit -->      the declaration that does the same work in this project
+//	<!-- differs: It counts instead of … -->       a sentence above our code, if that works differently from etcd's
 //	<!-- recording: put-leader -->                 the recording of etcd whose lines are lit (English only)
 //	<!-- no excerpt -->                            leaves our code out of the Markdown file (English only)
 //	<!-- code: first text … last text -->          which lines to show, if not all (repeatable; English only)
@@ -159,6 +161,13 @@ type Stop struct {
 	Symbol string // the declaration, as Name or Type.Member
 	Spans  []Span // the lines to show, or nil for the whole declaration
 	Line   int    // line number of the stop's heading, or of the excerpt comment
+
+	// EtcdSymbol is the name in the stop's heading, which is the first one that the [Bridge] lists for Symbol. It is
+	// empty if etcd has no such code.
+	EtcdSymbol string
+
+	// Difference is a sentence in inline Markdown that says how Symbol works differently from etcd's code, or "".
+	Difference string
 
 	// NoExcerpt is true if the code would not help to explain etcd's. Only the web pages then offer it.
 	NoExcerpt bool

@@ -33,14 +33,14 @@ S1 candidate
 Two lines
 of text.
 
-## 1. State · paper/server.go ~Server~
-
+## 1. State · ~raft~
+<!-- ours: paper/server.go Server -->
 The state.
 
-## 2. Votes · [paper/election.go](../../paper/election.go) ~Server.startElection~
+## 2. Votes
+<!-- ours: paper/election.go Server.startElection -->
 <!-- code: first … last -->
 <!-- code: only -->
-
 It asks for votes.
 
 ## A bug in etcd 3.3: two leaders
@@ -94,7 +94,7 @@ func TestRead(t *testing.T) {
 	require.Equal(t, []string{"Who leads?"}, w.Questions)
 	require.Equal(t, 1, w.Answers)
 	require.Equal(t, []Stop{
-		{Path: "paper/server.go", Symbol: "Server", Line: 23},
+		{Path: "paper/server.go", Symbol: "Server", EtcdSymbol: "raft", Line: 23},
 		{
 			Path:   "paper/election.go",
 			Symbol: "Server.startElection",
@@ -203,6 +203,7 @@ func TestAMistakeHasFileAndLine(t *testing.T) {
 		{"of text.", "~~~go\ncode\n~~~", `en/2.1.md:22: a code block marked "go"`},
 		{"of text.", "<!-- excerpt: a.go A -->", "en/2.1.md:21: only a lesson has excerpt comments"},
 		{"## 2. ", "## 3. ", "en/2.1.md:27: stop 3 is number 2"},
+		{"<!-- ours: paper/server.go Server -->", "", "en/2.1.md:23: name this project's declaration"},
 		{"It asks for votes.", "", "en/2.1.md:27: no text"},
 		{"labs without a-bug", "labs bugs a-bug", "en/2.1.md:33: the command go run ./labs without BUG is missing"},
 		{"+ S2 leads\n~~~\n", "", "en/2.1.md:39: the code block is indented, or has no end"},
@@ -230,6 +231,7 @@ func TestBothLanguagesAreTheSameWalk(t *testing.T) {
 		{"a-bug", "another", "zh-TW/2.1.md:36: the command, or the number"},
 		{"~~~\n+ S2 leads\n~~~", "", "zh-TW/2.1.md:36: the command, or the number of blocks"},
 		{"Server.startElection", "Server.countVotes", "zh-TW/2.1.md:27: stop 2 is not the one"},
+		{"<!-- code: only -->", "<!-- differs: 不同。 -->", "zh-TW/2.1.md:27: only one language says how"},
 		{"- Who leads?", "- 誰？\n- 何時？", "zh-TW/2.1.md:1: 2 questions at the top"},
 	} {
 		require.Contains(t, chinese, c.old)

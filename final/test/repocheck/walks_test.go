@@ -154,8 +154,14 @@ func misnamedInWalk(top fs.FS, known string, w walk.Walk) (lines []string) {
 		}
 	}
 
+	var texts []walk.Text
 	for _, s := range w.Sections {
-		prose := walk.Text{Markdown: outsideLink.ReplaceAllString(s.Text.Prose(), ""), Line: s.Text.Line}
+		texts = append(texts, walk.Text{Markdown: outsideLink.ReplaceAllString(s.Text.Prose(), ""), Line: s.Text.Line})
+	}
+	for _, s := range w.Stops {
+		texts = append(texts, walk.Text{Markdown: s.Difference, Line: s.Line})
+	}
+	for _, prose := range texts {
 		for _, at := range quoted.FindAllStringSubmatchIndex(prose.Markdown, -1) {
 			code := strings.ReplaceAll(prose.Markdown[at[2]:at[3]], "\n", " ") // a line may end within it
 			if !strings.Contains(shown, code) && !exists(top, w.Chapter, code) && !strings.Contains(known, code) {
@@ -204,7 +210,7 @@ func TestTheWalkCheckCanFail(t *testing.T) {
 	known, err := textsBelow(top, "ch02-x")
 	require.NoError(t, err)
 	good := strings.ReplaceAll("# 2.2 A\n\n- Why ~Cut~?\n\n## Try it\n\n~~~\ngo run ./ch02-x\n~~~\n\n~~~\none\n~~~\n\n~one~\n\n"+
-		"## 1. A · labs/log.go ~Append~\n\nText,\n~grows~, ~MsgApp~.\n\n"+
+		"## 1. A\n<!-- ours: labs/log.go Append -->\nText,\n~grows~, ~MsgApp~.\n\n"+
 		"## Without this rule\n\n~~~\ngo run ./labs without a-bug\n~~~\n\n~~~\n- two\n~~~\n\n~two~\n", "~", "`")
 	for _, c := range []struct{ old, new, want string }{
 		{"", "", ""},
