@@ -58,8 +58,10 @@ grpc.(*Server).serverWorker: taken
 clientv3.(*watchStream).deliver: delivered
 `,
 	} {
+		// The server removes a canceled watcher a little later. With a shared key, it could still see the next put.
+		key := "key of the " + kind
 		hops, err := trail.Record(func() error {
-			return Requests[kind](clientv3.WithCallNumber(context.Background(), 1), c, "hello", "world")
+			return Requests[kind](clientv3.WithCallNumber(context.Background(), 1), c, key, "world")
 		}, member, client)
 		require.NoError(t, err)
 		require.Equal(t, want, goroutines(trail.Follow(hops, 1)), kind)
