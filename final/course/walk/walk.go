@@ -40,7 +40,7 @@
 //
 // If a block only repeats what the picture shows, put <!-- pictured --> on the line above it. The web
 // pages then fold it. If a lesson moves on to something that no picture shows, put <!-- no picture -->
-// after that paragraph. Until the next cue, the picture is then dimmed, or in a narrow window folded away.
+// after that paragraph. Until the next cue, the picture is then hidden, as it is in a section without a cue.
 //
 // On the web pages, a section that contains <!-- playground --> ends with a link to the Raft playground.
 //

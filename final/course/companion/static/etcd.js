@@ -101,7 +101,7 @@ for (const [link, line] of lines) {
   link.onclick = event => {
     if (event.ctrlKey || event.metaKey) return; // The reader wants the whole file in a new tab.
     event.preventDefault();
-    link.closest("section").dispatchEvent(new CustomEvent("visit", { bubbles: true }));
+    link.dispatchEvent(new CustomEvent("visit", { bubbles: true }));
     show(line.closest(".versions"), line.closest("[data-version]").dataset.version);
     point(link);
     // An entry in the list of functions is about the lines that follow, so leave room for them.

@@ -58,7 +58,7 @@ let state = {
   // menu is the open menu, if any: a node or a message, and its box on the screen.
   menu: null,
   problem: "",
-  // folded hides the picture, to leave a small screen to the text.
+  // folded hides the picture, to leave a small screen to the text or the code.
   folded: false,
   // presenting shows only the picture, enlarged for a lecture.
   presenting: new URLSearchParams(location.search).has("present"),
@@ -633,7 +633,11 @@ async function follow(cue) {
 }
 
 // read.js sends these two events as the reader scrolls.
-main.addEventListener("section", event => set({ section: pinned ? null : event.detail }));
+main.addEventListener("section", event => {
+  // The demo in the URL selects the code, unless the section does not show that demo.
+  const followsDemo = pinned && $(".here .cue");
+  set({ section: followsDemo ? null : event.detail });
+});
 main.addEventListener("cue", ({ detail: { reached, ahead } }) => {
   state = { ...state, chosen: reached, exploring: pinned };
   if (pinned) set({});
@@ -646,6 +650,7 @@ main.addEventListener("cue", ({ detail: { reached, ahead } }) => {
 for (const cue of cues) {
   cue.onclick = event => {
     event.preventDefault();
+    cue.dispatchEvent(new CustomEvent("visit", { bubbles: true }));
     state.folded = false;
     main.classList.remove("unpictured");
     follow(cue);

@@ -15,6 +15,7 @@ const article = $("article");
 const pane = $("#pane");
 const sections = $$("section", article);
 const cues = $$(".cue");
+const isLesson = main.matches(".lesson");
 
 // In a window that is at least this wide, look.css makes the article scroll instead of the window.
 const wide = matchMedia("(min-width: 1100px)");
@@ -37,17 +38,22 @@ function sectionAt(hash) {
   return sections.find(section => isNamed(section.id) || isNamed($("h2[id]", section)?.id));
 }
 
+// isOpening reports whether a section precedes a walk's code. Such a section introduces the demo,
+// so it has a picture even if it has no cue.
+const isOpening = section => section.matches("#intro, #try");
+
 // enter makes a section the current one.
 function enter(section) {
   if (section === currentSection) return;
   currentSection = section;
+  announced = {};
 
   for (const other of sections) other.classList.toggle("here", other === section);
-  // If the page has a picture, player.js decides which code is shown.
-  const hasPicture = "pane" in main.dataset;
+  const hasPicture = cues.length > 0 && (isOpening(section) || $(".cue", section));
   const withCode = hasPicture ? section : nearestWithCode(section);
   for (const other of sections) other.classList.toggle("has-the-code", other === withCode);
-  if (!hasPicture) showCode(withCode);
+  // If the page has cues, player.js decides which code is shown.
+  if (cues.length === 0) showCode(withCode);
   for (const badge of $$(".stop")) {
     const isHere = section === (badge.closest("section") ?? sectionAt(badge.hash));
     badge.classList.toggle("here", isHere);
@@ -58,7 +64,7 @@ function enter(section) {
   history.replaceState(null, "", location.pathname + location.search + hash);
   if (!main.matches(".path")) remember("last", main.dataset.walk + "#" + section.id);
   if (section === sections.at(-1)) remember("done " + main.dataset.walk, "yes");
-  main.dispatchEvent(new CustomEvent("section", { detail: section }));
+  main.dispatchEvent(new CustomEvent("section", { detail: withCode }));
 }
 
 // nearestWithCode returns the given section if it has code, or else the nearest one that does.
@@ -117,16 +123,22 @@ function handleScroll() {
 
 // announceCue tells player.js how far the reader has come, by sending the event "cue" with two
 // fields. The field "reached" is the last cue whose paragraph starts at or above the reading line.
-// The field "ahead" is the current section's first cue, if the reader has yet to get to it. It is
-// not set next to a passage without a picture, so that the last picture stays.
+// The field "ahead" is the current section's first cue, if the reader has yet to get to it.
+//
+// A stop of a walk reaches its first cue immediately, because the picture would otherwise still be
+// that of the previous stop. A lesson waits, because it asks the reader to predict what happens.
+// Next to a passage without a cue, the picture is hidden.
 function announceCue(readingLine) {
+  if (cues.length === 0) return;
+
   const isReached = mark => topOf(mark.previousElementSibling) <= readingLine;
   const marks = $$(".cue, .no-picture", currentSection);
   const lastMark = marks.findLast(isReached) ?? marks[0];
-  const isUnpictured = main.matches(".lesson") && !lastMark?.matches(".cue");
+  const isUnpictured = !isOpening(currentSection) && !lastMark?.matches(".cue");
   main.classList.toggle("unpictured", isUnpictured);
 
-  const reached = cues.findLast(isReached);
+  const waits = isLesson || isUnpictured || isOpening(currentSection);
+  const reached = waits ? cues.findLast(isReached) : lastMark;
   const first = reached ? !isUnpictured && $(".cue", currentSection) : cues[0];
   const ahead = cues.indexOf(first) > cues.indexOf(reached) ? first : undefined;
   if (reached === announced.reached && ahead === announced.ahead) return;
@@ -155,9 +167,13 @@ main.onclick = event => {
   jumpTo(section);
 };
 
-// etcd.js sends this event when the reader clicks a link to a line of code.
-main.addEventListener("visit", event => {
-  enter(event.target);
+// A cue or a link to a line of code sends this event when the reader clicks it.
+main.addEventListener("visit", ({ target }) => {
+  const section = target.closest("section");
+  if (section !== currentSection) {
+    enter(section);
+    announceCue(topOf(target));
+  }
   handledPosition = scrollPosition();
 });
 addEventListener("hashchange", () => jumpTo(sectionAt(location.hash)));
