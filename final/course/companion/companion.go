@@ -187,7 +187,6 @@ func (c *companion) pageRoutes() map[string]func(*page) {
 		"game":             c.game,
 		"live":             c.live,
 		"contents":         c.contents,
-		"paths/{event}":    c.eventPath,
 		"index.json":       c.index,
 		"conversions.json": serveConversions,
 		"run.json":         c.serveRun,

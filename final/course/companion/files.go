@@ -93,7 +93,7 @@ func isSource(name string) bool {
 	return name == "final/deploy/Dockerfile"
 }
 
-// file serves the file or folder of the project that the URL names. A file is shown as a lesson, a walk, a
+// file serves the file or folder of the project that the URL names. A file is shown as a lesson, a walk, a path, a
 // document, an image or source code, depending on its type.
 func (c *companion) file(p *page) {
 	if c.Project == nil {
@@ -116,11 +116,14 @@ func (c *companion) file(p *page) {
 	text, err := fs.ReadFile(c.Project, name)
 	p.Description = describe(string(text))
 	at := slices.IndexFunc(p.book.walks, func(w walk.Walk) bool { return w.File() == name })
+	pathAt := slices.IndexFunc(p.book.paths, func(path walk.Path) bool { return path.FileIn(p.In) == name })
 	switch {
 	case err != nil:
 		p.fail(http.StatusInternalServerError, err.Error())
 	case at >= 0:
 		c.read(p, at, string(text))
+	case pathAt >= 0:
+		c.readPath(p, p.book.paths[pathAt], string(text))
 	case path.Ext(name) == ".md":
 		c.document(p, name, string(text))
 	case path.Ext(name) == ".svg" || path.Ext(name) == ".png":

@@ -3,7 +3,6 @@ package companion
 import (
 	"strings"
 	"testing"
-	"testing/fstest"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -16,39 +15,19 @@ import (
 func TestAPathCanBeReadWithoutEtcdsSource(t *testing.T) {
 	pages := New(Options{Project: thisProject()})
 	contents := visit(pages, "/en/contents").Body.String()
-	for _, event := range pathEvents {
-		assert.Contains(t, contents, `href="/en/paths/`+event+`"`)
-		assert.Contains(t, visit(pages, "/zh-CN/paths/"+event).Body.String(), `<section id="step15">`, event)
+	for _, event := range []string{"put", "get", "election", "watch", "restart"} {
+		name := "/final/course/paths/" + event
+		assert.Contains(t, contents, `href="/en`+name+`.md"`)
+		assert.Contains(t, visit(pages, "/zh-CN"+name+".zh-CN.md").Body.String(), `<section id="step15"`, event)
 	}
-	assert.Equal(t, 404, visit(pages, "/en/paths/txn").Code)
 
-	step := within(visit(pages, "/en/paths/put").Body.String(), `section id="step31"`)
+	_, step, _ := strings.Cut(visit(pages, "/en/final/course/paths/put.md").Body.String(), `id="step31"`)
+	step, _, _ = strings.Cut(step, "</section>")
 	words := strings.Join(strings.Fields(textOf(step)), " ")
-	assert.Contains(t, words, "through pendings leader · goroutine fifo.run")
+	assert.Contains(t, words, "Leader · goroutine fifo.run, from step 30 through pendings")
 	assert.Contains(t, words, "Runs the queued jobs")
 	assert.Contains(t, step, `href="https://github.com/etcd-io/etcd/blob/v3.3.8/pkg/schedule/schedule.go#L157"`)
 	assert.Contains(t, step, `href="/en/ch07-server/book/en/7.3.3b.md"`)
-}
-
-// A step has its own note, or else that of its phase, or else that of its function.
-func TestAStepGetsTheMostSpecificNote(t *testing.T) {
-	note := func(line int, text string) walk.Note {
-		return walk.Note{Place: walk.Place{Path: "a.go", Symbol: "f", Line: line}, Text: lang.Text{EN: text}}
-	}
-	functions := []walk.Function{{Note: note(1, "Whole."), Phases: []walk.Note{note(5, "First."), note(9, "Last.")}}}
-	const row = "put\tleader\tmain\t\t3.1\ta.go:f:"
-	top := fstest.MapFS{
-		"ch03-x/book/en/3.1.md": {},
-		walk.PathsFile:          {Data: []byte("header\n" + row + "4\t\t\n" + row + "8\t\t\n" + row + "8\tOwn.\t甲\n")},
-	}
-
-	paths, err := walk.ReadPaths(top, functions)
-	require.NoError(t, err)
-	var notes []string
-	for _, s := range paths["put"] {
-		notes = append(notes, s.Text.EN)
-	}
-	assert.Equal(t, []string{"Whole.", "First.", "Own."}, notes)
 }
 
 // The list of a recording's functions puts an explained function under its section, and any other under its file.
@@ -66,5 +45,5 @@ func TestTheFunctionsThatRanAreListedBySection(t *testing.T) {
 
 	page := visit(pagesWithEtcd(t), "/en/lines/election").Body.String()
 	assert.Contains(t, page, "<th>follower / candidate / leader")
-	assert.Contains(t, page, `href="/en/paths/election"`)
+	assert.Contains(t, page, `href="/en/final/course/paths/election.md"`)
 }

@@ -16,7 +16,8 @@ import (
 
 // A book holds the data that all pages in one language share. It is loaded from the project's files only once.
 type book struct {
-	walks  []walk.Walk       // the lessons and the walks
+	walks  []walk.Walk // the lessons and the walks
+	paths  []walk.Path
 	titles map[string]string // the title of each chapter, by folder
 
 	indexOnce sync.Once
@@ -56,7 +57,8 @@ func readBook(project fs.FS, l lang.Language) *book {
 		return b
 	}
 
-	b.walks, _ = walk.Read(project, l) // a malformed walk is left out, and is shown as a plain document
+	b.paths, _ = walk.ReadPaths(project) // go generate reports the mistakes
+	b.walks, _ = walk.Read(project, l)   // a malformed walk is left out, and is shown as a plain document
 	for _, w := range b.walks {
 		if w.IsLesson() {
 			b.titles[w.Chapter] = w.Title

@@ -15,6 +15,9 @@ var (
 	// questionsPart matches the generated list of questions in a guide, including its markers.
 	questionsPart = regexp.MustCompile(`(?s)<!-- generated questions -->\n.*?<!-- end -->`)
 
+	// stepsPart matches the generated part of a path's page in the same way.
+	stepsPart = regexp.MustCompile(`(?s)<!-- generated steps -->\n.*?<!-- end -->`)
+
 	// glossaryRow matches a row of the glossary's table. Group 2 captures the second cell. Groups 1, 3
 	// and 4 capture the rest of the row, except for the third cell, which is not captured.
 	glossaryRow = regexp.MustCompile(`(?m)^(\| [^|\n]+ \| )([^|\n]+)( \| )[^|\n]+( \|.*)`)
@@ -26,6 +29,7 @@ type guide struct {
 	file  string
 	in    lang.Language
 	walks []walk.Walk // all of the project's lessons and walks, in the guide's language
+	paths []walk.Path
 }
 
 // guides returns the generated text of every guide in every language. A guide is a document, such as a
@@ -42,12 +46,13 @@ func guides(top fs.FS) (output, error) {
 		}
 	}
 
+	paths, _ := walk.ReadPaths(top) // the walks function reports any mistakes
 	files := output{}
 	var errs []error
 	for _, l := range lang.All {
-		all, _ := walksIn(top, l) // the walks function reports any mistakes
+		all, _ := walksIn(top, l) // likewise
 		for _, name := range names {
-			g := guide{top: top, file: l.Document(name), in: l, walks: all}
+			g := guide{top: top, file: l.Document(name), in: l, walks: all, paths: paths}
 			text, err := g.page(name)
 			if err != nil {
 				errs = append(errs, err)
@@ -64,6 +69,11 @@ func guides(top fs.FS) (output, error) {
 func (g guide) page(name string) (string, error) {
 	text, err := readGuide(g.top, name, g.in)
 	text = questionsPart.ReplaceAllLiteralString(text, generated("questions", g.questions()))
+	for _, p := range g.paths {
+		if p.FileIn(g.in) == g.file {
+			text = stepsPart.ReplaceAllLiteralString(text, generated("steps", g.steps(p, walk.TitleOf(text))))
+		}
+	}
 	if path.Base(g.file) == "GLOSSARY.md" {
 		text = simplifiedColumn(text)
 	}

@@ -4,9 +4,9 @@
 //
 //  1. It generates Go code from the .proto files (proto.go).
 //  2. It checks that the names and code anchors on all pages still match the code. If so, it fills in
-//     the generated parts of the lessons and walks (walks.go), the guides (guides.go) and RULES.md
-//     (rules.go), and converts the Chinese pages to Simplified Chinese. It also reports English sections
-//     that have changed while their translation has not (translations.go).
+//     the generated parts of the lessons and walks (walks.go), the guides (guides.go), the paths (paths.go)
+//     and RULES.md (rules.go), and converts the Chinese pages to Simplified Chinese. It also reports English
+//     sections that have changed while their translation has not (translations.go).
 //  3. It records the demos that a page needs and that have no recording yet (recordings.go).
 //
 // A lesson is a chapter's README. A walk is a page that leads the reader through the code behind one

@@ -58,6 +58,7 @@ func repository() fstest.MapFS {
 		"labs/22/README.zh-TW.md": {Data: []byte("# 實驗")},
 		"ch02/log/log.go":         {Data: []byte(source)},
 		"labs/22/lab.json":        {Data: []byte(`{"id": "2.2", "tasks": [{"functions": [{"package": "ch02/log", "func": "Log.Append"}]}]}`)},
+		walk.PathsFile:            {Data: []byte("head\n")},
 		walk.BridgeFile:           {Data: []byte("head\n2.2\twal/wal.go:Save:7\t-\tlog.Log.Append\t\t\n2.2\t-\t-\tlog.Log.term\t\t\n")},
 	}
 }
@@ -95,6 +96,20 @@ func TestAWalkGetsItsCodeAndLinksToEtcd(t *testing.T) {
 		require.Contains(t, string(files["ch02/book/zh-CN/2.2.md"]), want)
 	}
 	require.Contains(t, string(files["ch02/book/en/2.2.md"]), "\n<!-- recording: put-leader -->\n")
+}
+
+func TestAPathAndItsWalksLinkToEachOther(t *testing.T) {
+	top := repository()
+	edit(top, walk.PathsFile, "\n", "\nput\tleader\tmain\tgRPC\t2.2\twal/wal.go:WAL.Save:7\tSaves.\t落盤。\n")
+	page := &fstest.MapFile{Data: []byte("# Put\n\n<!-- generated steps -->\n<!-- end -->\n")}
+	top["final/course/paths/put.md"], top["final/course/paths/put.zh-TW.md"] = page, page
+
+	assert.Contains(t, string(generateTwice(t, walks, top)["ch02/book/en/2.2.md"]),
+		"[Put](../../../final/course/paths/put.md#1-walsave)")
+	path := string(generateTwice(t, guides, top)["final/course/paths/put.zh-CN.md"])
+	for _, want := range []string{"(figures/put.zh-CN.svg)", "### 1. `WAL.Save`\n\n落盘。", "book/zh-CN/2.2.md)"} {
+		assert.Contains(t, path, want)
+	}
 }
 
 // The notes on functions are listed in the order of their rows, in the same section as the rest of the bridge.

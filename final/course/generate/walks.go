@@ -64,7 +64,8 @@ func walks(top fs.FS) (output, error) {
 	bridge, bridgeErr := walk.ReadBridge(top)
 	functions, functionsErr := walk.ReadFunctions(top)
 	emptied, labsErr := walk.EmptiedByLabs(top)
-	errs := []error{walksErr, bridgeErr, functionsErr, labsErr}
+	paths, pathsErr := walk.ReadPaths(top)
+	errs := []error{walksErr, bridgeErr, functionsErr, labsErr, pathsErr}
 	comments := walk.ReadComments(top)
 
 	// Only the English walks say which lines of code to show, so all languages use their excerpts.
@@ -111,6 +112,7 @@ func walks(top fs.FS) (output, error) {
 				parts = append(lessonParts(w, code[w.ID]), listOfWalksAndLabs(top, w, all))
 			} else {
 				parts = walkParts(w, code[w.ID], bridge, functions)
+				parts = slices.Insert(parts, 1, pathsThrough(top, w, paths)) // after the introduction
 			}
 			files[w.File()] = page(w, navigation(all, i), parts)
 		}

@@ -161,7 +161,10 @@ func (all members) check(path []walk.Step, i int) string {
 	case s.Via == "" || s.Via == "go":
 		leadsHere := func(earlier walk.Step) bool {
 			isNew := s.Via == "go"
-			mayCall := earlier.Role == s.Role && (earlier.Goroutine != s.Goroutine) == isNew
+			mayCall := earlier.Role == s.Role && earlier.Goroutine == s.Goroutine
+			if isNew {
+				mayCall = earlier.Number == s.From
+			}
 			return mayCall && m.reach(earlier, maxCalls, isNew)[m.functionOf(s)]
 		}
 		if !slices.ContainsFunc(path[:i], leadsHere) {
@@ -173,9 +176,9 @@ func (all members) check(path []walk.Step, i int) string {
 	// The transport does not care what it carries, so a message's two ends may be in any goroutine of their members.
 	isMessage := strings.HasPrefix(s.Via, "Msg")
 	switch {
-	case isMessage == (s.Role == path[i-1].Role):
+	case isMessage == (s.Role == path[s.From-1].Role):
 		return "needs a message between members, and a channel within one"
-	case !all.use(stretch(path, i-1, isMessage), s.Via):
+	case !all.use(stretch(path, s.From-1, isMessage), s.Via):
 		return "has no sender"
 	case !all.use(stretch(path, i, isMessage), s.Via):
 		return "has no receiver"
@@ -188,12 +191,13 @@ func (all members) check(path []walk.Step, i int) string {
 func TestThePathsFollowTheCodeAndTheRecordings(t *testing.T) {
 	testenv.Long(t)
 	source := CachedOrSkip(t, thisProject)
-	paths, err := walk.ReadPaths(thisProject, nil)
+	paths, err := walk.ReadPaths(thisProject)
 	require.NoError(t, err)
 	require.Len(t, paths, 5)
 
 	events := map[string]members{}
-	for event, path := range paths {
+	for _, p := range paths {
+		event, path := p.Event, p.Steps
 		events[event] = members{}
 		for _, r := range Saved() {
 			if r.Event == event {
@@ -214,21 +218,9 @@ func TestThePathsFollowTheCodeAndTheRecordings(t *testing.T) {
 		"has no sender":                    func(s *walk.Step) { s.Via = "applyc" },
 		"has no receiver":                  func(s *walk.Step) { s.Via = "reqIDGen" },
 	} {
-		path := slices.Clone(paths["put"])
+		path := slices.Clone(paths[0].Steps)
 		i := slices.IndexFunc(path, func(s walk.Step) bool { return s.Via == "propc" })
 		damage(&path[i])
 		assert.Equal(t, want, events["put"].check(path, i))
-	}
-}
-
-func TestEveryStepHasANote(t *testing.T) {
-	functions, err := walk.ReadFunctions(thisProject)
-	require.NoError(t, err)
-	paths, err := walk.ReadPaths(thisProject, functions)
-	require.NoError(t, err)
-	for event, path := range paths {
-		for _, s := range path {
-			assert.NotEmpty(t, s.Text.EN, "%s: %s", event, s.Symbol)
-		}
 	}
 }

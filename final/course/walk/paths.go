@@ -1,25 +1,54 @@
 package walk
 
 import (
+	"fmt"
 	"io/fs"
+	"strconv"
+	"strings"
 
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// PathsFile is the table of paths. A path lists the functions of the book's etcd that matter during one event, such
-// as a put, in the order in which they run. Each row is a [Step]. Its note is left empty unless the function has none
-// in [FunctionFiles], or the path has something to say about its own event. Such a note may refer to other steps by
-// number. The tests of package upstream check every step.
+// PathsFile is the table of paths. Each row is a [Step], with a note that says what happens to this event at that
+// step. A note may refer to other steps by number. The tests of package upstream check every step.
 const PathsFile = "final/course/upstream/paths.tsv"
+
+// A Path lists the functions of the book's etcd that matter during one event, such as a put, in the order in which
+// they run.
+type Path struct {
+	Event string
+	Steps []Step
+}
+
+// PathLegend explains the diagram of a path.
+var PathLegend = lang.Text{
+	EN: "In the diagram, each row is a goroutine, each number a step, and each arrow a channel, a queue or a message. " +
+		"Goroutines run concurrently, so this is one possible order.",
+	ZH: "圖中每一行是一個goroutine，數字是步驟，箭頭是channel、佇列或訊息。各個goroutine並行執行，這只是其中一種可能的順序。",
+}
+
+// FileIn returns the name of the path's Markdown page. Its title and introduction are written by hand, and go generate
+// adds the steps.
+func (p Path) FileIn(l lang.Language) string { return l.Document("final/course/paths/" + p.Event) }
+
+// FigureIn returns the name of the file that holds the path's diagram.
+func (p Path) FigureIn(l lang.Language) string {
+	return fmt.Sprintf("final/course/paths/figures/%s.%s.svg", p.Event, l)
+}
 
 // A Step is one function on a path. The line of its place is where the function moves the event along.
 type Step struct {
+	Number      int    // counts from 1 on each path
 	Event, Role string // identify the saved recording of the member that runs the step
 	Goroutine   string // named after the function in which it begins
 
 	// Via is the channel, queue or message through which the event reaches this goroutine. It is "go" if the
 	// goroutine has been started for it, "gRPC" for a client's request, and empty if the goroutine just continues.
 	Via string
+
+	// From is the number of the step at the other end of Via, or 0 if there is none. It is the previous step,
+	// unless the table says otherwise, as in "msgc from 11".
+	From int
 
 	Walk string // ID of the walk that explains the step
 	Note
@@ -28,10 +57,46 @@ type Step struct {
 // Recording returns the ID of the saved recording in which s ran.
 func (s Step) Recording() string { return s.Event + "-" + s.Role }
 
-// ReadPaths reads [PathsFile], and returns the steps for each event. A step without a note of its own gets that of
-// its function, or of the phase that contains its line. If the table has mistakes, the error lists them.
-func ReadPaths(top fs.FS, functions []Function) (map[string][]Step, error) {
-	paths := map[string][]Step{}
+// Anchor returns the ID that a code host gives to the step's heading.
+func (s Step) Anchor() string {
+	return fmt.Sprint(s.Number, "-", strings.ToLower(strings.ReplaceAll(s.Symbol, ".", "")))
+}
+
+// Member returns the name of the member that runs s.
+func (s Step) Member() lang.Text {
+	switch {
+	case s.Role == "follower":
+		return lang.Text{EN: "Follower", ZH: "Follower"}
+	case s.Event == "election":
+		return lang.Text{EN: "Candidate", ZH: "參選的成員"}
+	}
+	return lang.Text{EN: "Leader", ZH: "Leader"}
+}
+
+// Handoff returns a line of Markdown that says in which goroutine s runs, and how the event gets there. It returns ""
+// if the previous step ran in the same goroutine.
+func (p Path) Handoff(s Step, l lang.Language) string {
+	if s.Via == "" && s.Number > 1 && p.Steps[s.Number-2].Goroutine == s.Goroutine {
+		return ""
+	}
+
+	var how lang.Text
+	switch s.Via {
+	case "":
+	case "gRPC":
+		how = lang.Text{EN: ", for the client's call", ZH: "，處理客戶端的呼叫"}
+	case "go":
+		how = lang.Text{EN: ", started in step %d", ZH: "，在第%d步啟動"}.With(s.From)
+	default:
+		how = lang.Text{EN: ", from step %d through `%s`", ZH: "，經`%[2]s`接第%[1]d步"}.With(s.From, s.Via)
+	}
+	return fmt.Sprintf("**%s** · goroutine `%s`%s", s.Member().In(l), s.Goroutine, how.In(l))
+}
+
+// ReadPaths reads [PathsFile]. If the table has mistakes, the error lists them.
+func ReadPaths(top fs.FS) ([]Path, error) {
+	var paths []Path
+	used := map[string]bool{} // the notes so far, in both languages
 	r := bridgeReader{top: top, mistakes: mistakes{file: PathsFile}}
 	for cells := range r.rows(8) {
 		r.checkWalk("ch*/book", cells[4])
@@ -41,28 +106,37 @@ func ReadPaths(top fs.FS, functions []Function) (map[string][]Step, error) {
 			continue
 		}
 
-		s := Step{Event: cells[0], Role: cells[1], Goroutine: cells[2], Via: cells[3], Walk: cells[4]}
+		s := Step{Event: cells[0], Role: cells[1], Goroutine: cells[2], Walk: cells[4]}
 		s.Note = Note{places[0], lang.Text{EN: cells[6], ZH: cells[7]}}
-		if s.Text.EN == "" {
-			s.Text = noteAt(functions, s.Place)
+		if s.Text.EN == "" || used[s.Text.EN] || used[s.Text.ZH] {
+			r.add(r.line, "the step needs a note of its own, which says what happens to this %s", s.Event)
 		}
-		paths[s.Event] = append(paths[s.Event], s)
+		used[s.Text.EN], used[s.Text.ZH] = true, true
+
+		if len(paths) == 0 || paths[len(paths)-1].Event != s.Event {
+			paths = append(paths, Path{Event: s.Event})
+		}
+		p := &paths[len(paths)-1]
+		s.Number = len(p.Steps) + 1
+		s.Via, s.From = r.via(cells[3], s.Number)
+		p.Steps = append(p.Steps, s)
 	}
 	return paths, r.joined()
 }
 
-// noteAt returns the most specific note on a line within a function, which is empty if the function has none.
-func noteAt(functions []Function, place Place) (text lang.Text) {
-	for _, f := range functions {
-		if f.Path != place.Path || f.Symbol != place.Symbol {
-			continue
-		}
-		text = f.Text
-		for _, phase := range f.Phases {
-			if phase.Line <= place.Line {
-				text = phase.Text
-			}
-		}
+// via parses the cell that holds [Step.Via] and [Step.From] for the step with the given number.
+func (r *bridgeReader) via(cell string, number int) (via string, from int) {
+	via, origin, hasOrigin := strings.Cut(cell, " from ")
+	if via == "" || via == "gRPC" {
+		return via, 0
 	}
-	return text
+
+	from = number - 1
+	if hasOrigin {
+		from, _ = strconv.Atoi(origin) // anything but a number is reported below
+	}
+	if from < 1 || from >= number {
+		r.add(r.line, "%q does not come from an earlier step", cell)
+	}
+	return via, from
 }

@@ -62,7 +62,7 @@ func (s site) relink(page string, address *url.URL, file string) string {
 			to.RawQuery = strings.TrimSuffix("file="+source+"&"+to.RawQuery, "&")
 		}
 		route, _, hasArgument := strings.Cut(source, "/")
-		isCited := hasArgument && slices.Contains([]string{"etcd", "lines", "paths"}, route)
+		isCited := hasArgument && (route == "etcd" || route == "lines")
 		if isCited && !slices.Contains(*s.cited, source) {
 			*s.cited = append(*s.cited, source)
 		}

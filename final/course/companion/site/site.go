@@ -34,7 +34,7 @@ type site struct {
 	top       string // the top folder of the project
 	publicURL string // see Options.URL
 	pages     http.Handler
-	cited     *[]string // the addresses of etcd's files, recordings and paths to which the saved pages link
+	cited     *[]string // the addresses of etcd's files and recordings to which the saved pages link
 }
 
 // Options configures a static site.

@@ -1,0 +1,98 @@
+// This module draws the diagram on the page of a path, from the data attributes of its steps (see
+// pages/path.html). Each goroutine has a row, and each step a column. An arrow shows the channel or
+// the message through which the event gets from one goroutine to another. The whole path is always
+// in view, which is why this does not use drawings/sequence.js, whose columns scroll.
+
+import { html, render } from "./vendor/preact-htm.js";
+import { Arrow, Sized, Tile, around, point, unique } from "./draw.js";
+import { $, $$ } from "./page.js";
+import "./read.js";
+
+const rowHeight = 19;
+const namesWidth = 150;
+const minColumnWidth = 17; // A column has room for two digits.
+
+const steps = $$("section[data-goroutine]").map((section, i) => ({
+  ...section.dataset,
+  section,
+  number: i + 1,
+}));
+
+// Each member has a row with its name, followed by a row for each of its goroutines.
+const rows = [...Map.groupBy(steps, step => step.member)].flatMap(([member, own]) =>
+  ["", ...unique(own.map(step => step.goroutine))].map(goroutine => ({ member, goroutine })),
+);
+const height = rows.length * rowHeight;
+
+// yOf returns the middle of a row, or of the row that a step is in.
+function yOf({ member, goroutine }) {
+  const index = rows.findIndex(row => row.member === member && row.goroutine === goroutine);
+  return (index + 0.5) * rowHeight;
+}
+
+function Row({ row, width }) {
+  const y = yOf(row);
+  if (row.goroutine) {
+    return html`
+      <path class="grid" d="M${namesWidth} ${y}H${width}" />
+      <text x="4" y=${y + 4.5}>${row.goroutine}</text>
+    `;
+  }
+  return html`
+    <rect class="band" ...${around(width / 2, y, width, rowHeight - 2)} />
+    <text x="4" y=${y + 4.5} class="strong">${row.member}</text>
+  `;
+}
+
+// Handoff draws the arrow that leads to a step. A channel's name is in front of the arrow's corner.
+// A message's name is longer, and goes in the empty row between the two members.
+function Handoff({ step, xOf, columnWidth }) {
+  const sender = steps[step.from - 1];
+  if (!sender) return null;
+
+  const corner = point(xOf(sender), yOf(step));
+  const tip = point(xOf(step) - columnWidth / 2, corner.y);
+  const between = yOf(rows.findLast(row => !row.goroutine));
+  const label =
+    sender.member === step.member
+      ? { x: corner.x - 4, y: corner.y + 4.5, class: "end clear" }
+      : { x: corner.x + 4, y: between + 4.5 };
+
+  return html`
+    <${Arrow} points=${[point(corner.x, yOf(sender)), corner, tip]} reply=${/Resp$/.test(step.via)} />
+    <text ...${label}>${step.via}</text>
+  `;
+}
+
+// Step draws a step as a link. The keyboard skips it, because j and k already move between steps.
+function Step({ step, xOf, columnWidth }) {
+  const { section, number } = step;
+  const box = around(xOf(step), yOf(step), columnWidth, rowHeight - 2);
+  const outline = section.matches(".here") ? "marked" : "thing";
+
+  return html`
+    <a href="#${section.id}" tabindex="-1">
+      <title>${$("h2 code", section).textContent}</title>
+      <${Tile} ...${box} rx="3" text=${number} outline=${outline} />
+    </a>
+  `;
+}
+
+function diagram(availableWidth) {
+  const columnWidth = Math.max(minColumnWidth, (availableWidth - namesWidth) / steps.length);
+  const width = Math.round(namesWidth + steps.length * columnWidth);
+  const xOf = step => namesWidth + (step.number - 0.5) * columnWidth;
+
+  return html`
+    <svg class="picture" viewBox="0 0 ${width} ${height}" ...${{ width, height }}>
+      ${rows.map(row => html`<${Row} ...${{ row, width }} />`)}
+      ${steps.map(step => html`<${Handoff} ...${{ step, xOf, columnWidth }} />`)}
+      ${steps.map(step => html`<${Step} ...${{ step, xOf, columnWidth }} />`)}
+    </svg>
+  `;
+}
+
+const draw = () => render(html`<${Sized}>${diagram}<//>`, $("#pane"));
+$("main").style.setProperty("--diagram", height + "px");
+$("main").addEventListener("section", draw);
+draw();
