@@ -47,7 +47,7 @@ func (c *companion) readPath(p *page, path walk.Path, text string) {
 		steps = append(steps, shown)
 	}
 
-	p.Title, p.path = walk.TitleOf(text), path.FileIn
+	p.Tab, p.Title, p.path = "paths", walk.TitleOf(text), path.FileIn
 	_, intro, _ := strings.Cut(walk.WithoutGenerated(text), p.Title)
 	intro += walk.PathLegend.In(p.In)
 	p.Content = map[string]any{"Event": path.Event, "Intro": markdown(intro), "Steps": steps}

@@ -24,7 +24,7 @@ type Path struct {
 var PathLegend = lang.Text{
 	EN: "In the diagram, each row is a goroutine, each number a step, and each arrow a channel, a queue or a message. " +
 		"Goroutines run concurrently, so this is one possible order.",
-	ZH: "圖中每一行是一個goroutine，數字是步驟，箭頭是channel、佇列或訊息。各個goroutine並行執行，這只是其中一種可能的順序。",
+	ZH: "圖中每一行是一個goroutine，數字是步驟，箭頭是channel、佇列或訊息。各個goroutine同時執行，這只是其中一種可能的順序。",
 }
 
 // FileIn returns the name of the path's Markdown page. Its title and introduction are written by hand, and go generate
@@ -68,7 +68,7 @@ func (s Step) Member() lang.Text {
 	case s.Role == "follower":
 		return lang.Text{EN: "Follower", ZH: "Follower"}
 	case s.Event == "election":
-		return lang.Text{EN: "Candidate", ZH: "參選的成員"}
+		return lang.Text{EN: "Winner", ZH: "最終當選的成員"}
 	}
 	return lang.Text{EN: "Leader", ZH: "Leader"}
 }
@@ -88,7 +88,7 @@ func (p Path) Handoff(s Step, l lang.Language) string {
 	case "go":
 		how = lang.Text{EN: ", started in step %d", ZH: "，在第%d步啟動"}.With(s.From)
 	default:
-		how = lang.Text{EN: ", from step %d through `%s`", ZH: "，經`%[2]s`接第%[1]d步"}.With(s.From, s.Via)
+		how = lang.Text{EN: ", from step %d through `%s`", ZH: "，由第%d步經`%s`傳來"}.With(s.From, s.Via)
 	}
 	return fmt.Sprintf("**%s** · goroutine `%s`%s", s.Member().In(l), s.Goroutine, how.In(l))
 }

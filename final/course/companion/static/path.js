@@ -44,23 +44,33 @@ function Row({ row, width }) {
   `;
 }
 
-// Handoff draws the arrow that leads to a step. A channel's name is in front of the arrow's corner.
-// A message's name is longer, and goes in the empty row between the two members.
+// labelPlace returns the attributes that put the name of a channel or a message next to its arrow.
+function labelPlace(sender, step, corner) {
+  // A message has a long name, which goes in the empty row between the two members.
+  if (sender.member !== step.member) {
+    return { x: corner.x + 4, y: yOf(rows.findLast(row => !row.goroutine)) + 4.5 };
+  }
+
+  // A channel's name goes in front of the corner, or above it if a recent step is in the way.
+  const recentSteps = steps.slice(0, sender.number).slice(-3);
+  if (recentSteps.some(other => yOf(other) === corner.y)) {
+    return { x: corner.x, y: corner.y - rowHeight + 4.5, class: "mid clear" };
+  }
+  return { x: corner.x - 4, y: corner.y + 4.5, class: "end clear" };
+}
+
+// Handoff draws the arrow that leads to a step, if there is one.
 function Handoff({ step, xOf, columnWidth }) {
   const sender = steps[step.from - 1];
   if (!sender) return null;
 
   const corner = point(xOf(sender), yOf(step));
   const tip = point(xOf(step) - columnWidth / 2, corner.y);
-  const between = yOf(rows.findLast(row => !row.goroutine));
-  const label =
-    sender.member === step.member
-      ? { x: corner.x - 4, y: corner.y + 4.5, class: "end clear" }
-      : { x: corner.x + 4, y: between + 4.5 };
+  const points = [point(corner.x, yOf(sender)), corner, tip];
 
   return html`
-    <${Arrow} points=${[point(corner.x, yOf(sender)), corner, tip]} reply=${/Resp$/.test(step.via)} />
-    <text ...${label}>${step.via}</text>
+    <${Arrow} points=${points} reply=${step.via.endsWith("Resp")} />
+    <text ...${labelPlace(sender, step, corner)}>${step.via}</text>
   `;
 }
 
