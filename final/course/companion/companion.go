@@ -40,6 +40,7 @@ package companion
 
 import (
 	"embed"
+	"encoding/json"
 	"fmt"
 	"html/template"
 	"io"
@@ -107,6 +108,7 @@ type companion struct {
 	bridge    func() walk.Bridge
 	functions func() []walk.Function
 	comments  func() walk.Comments
+	declared  func() []walk.Place // must not be called while etcd's source is missing
 	etcd      etcdSource
 	etcdNames etcdNames
 	played    sync.Map // caches the playground.Run of each demo that a walk refers to, by the demo's name
@@ -129,6 +131,7 @@ func New(o Options) http.Handler {
 		comments:  sync.OnceValue(func() walk.Comments { return walk.ReadComments(o.Project) }),
 		etcd:      etcdSource{project: o.Project},
 	}
+	c.declared = sync.OnceValue(func() []walk.Place { return declaredIn(c.etcd.current().files) })
 	for _, l := range lang.All {
 		c.templates[l] = parseTemplates(l)
 		c.books[l] = sync.OnceValue(func() *book { return readBook(o.Project, l) })
@@ -188,6 +191,7 @@ func (c *companion) pageRoutes() map[string]func(*page) {
 		"live":             c.live,
 		"contents":         c.contents,
 		"index.json":       c.index,
+		"source.json":      c.serveDeclarations,
 		"conversions.json": serveConversions,
 		"run.json":         c.serveRun,
 		"{path...}":        c.file,
@@ -290,6 +294,12 @@ func (p *page) render(status int, name string) {
 	p.w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	p.w.WriteHeader(status)
 	_, _ = io.WriteString(p.w, p.withLocalLinks(html.String()))
+}
+
+// sendJSON responds with v, encoded as JSON.
+func (p *page) sendJSON(v any) {
+	p.w.Header().Set("Content-Type", "application/json")
+	_ = json.NewEncoder(p.w).Encode(v) // fails only if the browser has disconnected
 }
 
 var (

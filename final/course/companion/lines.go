@@ -1,7 +1,6 @@
 package companion
 
 import (
-	"encoding/json"
 	"fmt"
 	"html/template"
 	"maps"
@@ -68,8 +67,7 @@ func (c *companion) recordings(p *page) (all []recording) {
 
 // serveLines serves all recordings as JSON, for static/etcd-lines.js.
 func (c *companion) serveLines(p *page) {
-	p.w.Header().Set("Content-Type", "application/json")
-	_ = json.NewEncoder(p.w).Encode(c.recordings(p)) // fails only if the browser has disconnected
+	p.sendJSON(c.recordings(p))
 }
 
 // A function is a row in the table of the functions that ran.

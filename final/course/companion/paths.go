@@ -34,7 +34,7 @@ func (c *companion) readPath(p *page, path walk.Path, text string) {
 		sections[w.ID] = link{Text: w.Title, URL: p.Link(w.File())}
 	}
 
-	p.Modules = []string{"path.js"}
+	p.Modules = []string{"path.js", "read.js"}
 	files := p.needEtcd()
 	var steps []step
 	for _, s := range path.Steps {

@@ -1,9 +1,9 @@
 package companion
 
 import (
-	"encoding/json"
 	"fmt"
 	"io/fs"
+	"maps"
 	"path"
 	"regexp"
 	"slices"
@@ -16,7 +16,7 @@ import (
 
 // An entry is one item in the search index. static/ranking.js decides which entries match a query best.
 type entry struct {
-	Kind  string `json:"kind"` // "page", "question", "section", "answer", "term", "lab", "name" or "function"
+	Kind  string `json:"kind"` // "page", "question", "section", "answer", "term", "lab", "name", "note" or "source"
 	Title string `json:"title"`
 	Where string `json:"where"` // the context that is shown with the title, such as the walk or the file
 	URL   string `json:"url"`
@@ -24,6 +24,15 @@ type entry struct {
 
 	// Package is the name of the package whose code the section explains, if any.
 	Package string `json:"package,omitempty"`
+
+	// Keywords are searched like the title, but are not shown.
+	Keywords string `json:"keywords,omitempty"`
+
+	// These fields are for static/references.js. Walk is the ID of a lesson or walk. File is a source file of etcd or
+	// of this project. Line is set only for etcd's declarations and the notes on them.
+	Walk string `json:"walk,omitempty"`
+	File string `json:"file,omitempty"`
+	Line int    `json:"line,omitempty"`
 }
 
 var (
@@ -40,14 +49,71 @@ func plain(markdown string) string {
 func (c *companion) index(p *page) {
 	// Appending to an empty slice ensures that the JSON is never null.
 	p.book.indexOnce.Do(func() { p.book.index = append([]entry{}, c.entries(p)...) })
-	p.w.Header().Set("Content-Type", "application/json")
-	_ = json.NewEncoder(p.w).Encode(p.book.index) // fails only if the browser has disconnected
+	p.sendJSON(p.book.index)
 }
 
 // serveConversions serves the table with which the search converts a query to Simplified Chinese.
-func serveConversions(p *page) {
-	p.w.Header().Set("Content-Type", "application/json")
-	_ = json.NewEncoder(p.w).Encode(lang.Conversions()) // fails only if the browser has disconnected
+func serveConversions(p *page) { p.sendJSON(lang.Conversions()) }
+
+// serveDeclarations serves an entry for each file and declaration of the book's etcd. It never downloads the source.
+// If the source is missing, it lists only the files that the bridge mentions.
+func (c *companion) serveDeclarations(p *page) {
+	cited, _ := c.bridge().Places()
+	isCited := map[string]bool{}
+	for _, place := range cited {
+		isCited[place.Path] = true
+	}
+
+	var places []walk.Place
+	if c.ShowEtcd && c.etcd.current().files != nil {
+		places = c.declared()
+	} else {
+		for _, file := range slices.Sorted(maps.Keys(isCited)) {
+			places = append(places, walk.Place{Tag: walk.BookTag, Path: file})
+		}
+	}
+
+	entries := []entry{}
+	for _, place := range places {
+		e := etcdEntry(p, "source", place)
+		if !c.ShowEtcd || (c.Site && !isCited[place.Path]) { // a static site has only the files that it cites
+			e.URL = place.URL()
+		}
+		entries = append(entries, e)
+	}
+	p.sendJSON(entries)
+}
+
+// declaredIn returns the place of each source file of the book's etcd, followed by the places of its declarations.
+// It leaves out the tests.
+func declaredIn(files fs.FS) (places []walk.Place) {
+	_ = fs.WalkDir(files, walk.BookTag, func(name string, _ fs.DirEntry, _ error) error {
+		if !slices.Contains([]string{".go", ".proto"}, path.Ext(name)) || strings.HasSuffix(name, "_test.go") {
+			return nil
+		}
+		place := walk.Place{Tag: walk.BookTag, Path: strings.TrimPrefix(name, walk.BookTag+"/")}
+		places = append(places, place)
+
+		declared, _ := walk.Declarations(files, name) // the search works without a file that cannot be read
+		for _, symbol := range slices.Sorted(maps.Keys(declared)) {
+			place.Symbol, place.Line = symbol, declared[symbol].Line
+			places = append(places, place)
+		}
+		return nil
+	})
+	return places
+}
+
+// etcdEntry returns an entry that leads to a place in the local copy of the book's etcd.
+func etcdEntry(p *page, kind string, place walk.Place) entry {
+	return entry{
+		Kind:  kind,
+		Title: place.Symbol,
+		Where: "etcd 3.3 · " + place.Path,
+		URL:   p.Link(fmt.Sprintf("etcd/%s#L%d", place.File(), place.Line)),
+		File:  place.Path,
+		Line:  place.Line,
+	}
 }
 
 // entries builds the search index.
@@ -56,7 +122,23 @@ func (c *companion) entries(p *page) []entry {
 		return nil
 	}
 	return slices.Concat(walkEntries(p), c.answers(p), c.glossary(p), c.labEntries(p), gameEntries(p), c.names(p),
-		c.structEntries(p), c.functionEntries(p))
+		pathEntries(p), c.noteEntries(p))
+}
+
+// keywords holds the words by which readers look for a page, besides its title. The key is a path's event or a
+// walk's ID. A heading of the book that has no walk of its own is listed under its first walk.
+var keywords = map[string]lang.Text{
+	"put":      {EN: "write path", ZH: "write path 寫流程 寫入流程 寫請求 寫路徑"},
+	"get":      {EN: "read path", ZH: "read path 讀流程 讀取流程 讀請求 讀路徑"},
+	"election": {EN: "campaign", ZH: "選舉流程 選主流程"},
+	"watch":    {EN: "notification", ZH: "一次watch"},
+	"restart":  {EN: "recovery", ZH: "一次重啟流程 啟動流程 恢復流程"},
+	"1.3.1":    {EN: "setup", ZH: "環境搭建"},
+	"3.3.1":    {EN: "raftexample", ZH: "raftexample示例分析"},
+	"4.3.1":    {EN: "handlers", ZH: "Handler實例"},
+	"6.1.1":    {EN: "v2 storage", ZH: "v2版本存儲"},
+	"6.2.1a":   {EN: "v3 storage", ZH: "v3版本存儲"},
+	"8.1.1":    {EN: "gRPC basics", ZH: "GRPC基礎"},
 }
 
 // walkEntries returns an entry for each lesson and walk, and for each of their opening questions and sections.
@@ -70,6 +152,9 @@ func walkEntries(p *page) (entries []entry) {
 			Where: p.book.titles[w.Chapter],
 			URL:   url,
 			Text:  plain(listItem.ReplaceAllString(intro, "")), // the questions get entries of their own
+
+			Walk:     w.ID,
+			Keywords: keywords[w.ID].In(p.In),
 		})
 
 		for _, q := range w.Questions {
@@ -93,7 +178,7 @@ func walkEntries(p *page) (entries []entry) {
 			}
 			if s.Kind == walk.AtStop {
 				stop := w.Stops[s.Stop-1]
-				e.Title += " · " + stop.Symbol
+				e.Title = strings.TrimSuffix(e.Title+" · "+stop.EtcdSymbol, " · ")
 				e.Package = path.Base(path.Dir(stop.Path))
 			}
 			entries = append(entries, e)
@@ -191,7 +276,7 @@ func (c *companion) names(p *page) (names []entry) {
 	}
 
 	for _, n := range ours {
-		e := entry{Kind: "name", Title: n.Name, Where: n.File, URL: p.Link(n.File)}
+		e := entry{Kind: "name", Title: n.Name, Where: n.File, URL: p.Link(n.File), File: n.File}
 		if n.Line > 0 { // a package has no line number
 			e.URL += fmt.Sprint("#L", n.Line)
 		}
@@ -203,33 +288,57 @@ func (c *companion) names(p *page) (names []entry) {
 	return names
 }
 
-// structEntries returns a search entry for each struct of etcd whose fields are explained.
-func (c *companion) structEntries(p *page) (entries []entry) {
-	for _, w := range p.book.walks {
-		for _, rows := range c.bridge().Structs(w) {
-			e := entry{Kind: "name", Where: w.Title, URL: p.Link(w.File() + "#" + fieldsID)}
-			for _, row := range rows {
-				name, fields := row.Fields()
-				e.Title = name
-				e.Text += plain(fields) + " "
-			}
-			entries = append(entries, e)
+// pathEntries returns an entry for each path, and one for each of its steps.
+func pathEntries(p *page) (entries []entry) {
+	where := lang.Text{EN: "A path through etcd 3.3", ZH: "etcd 3.3的執行路徑"}.In(p.In)
+	anyPath := lang.Text{EN: " path flow ", ZH: "流程 過程 呼叫鏈 執行路徑 "}.In(p.In)
+	for i, to := range p.Paths() {
+		event := p.book.paths[i].Event
+		words := event + anyPath + keywords[event].In(p.In)
+		entries = append(entries, entry{Kind: "page", Title: to.Text, Where: where, URL: to.URL, Keywords: words})
+		for _, s := range p.book.paths[i].Steps {
+			entries = append(entries, entry{
+				Kind:  "section",
+				Title: s.Symbol,
+				Where: to.Text,
+				URL:   fmt.Sprint(to.URL, "#step", s.Number),
+				Text:  plain(s.Text.In(p.In)),
+			})
 		}
 	}
 	return entries
 }
 
-// functionEntries returns a search entry for each function of the book's etcd that has a note. The entry leads to the
-// function's code, or to the list in its walk if the pages do not show etcd's source.
-func (c *companion) functionEntries(p *page) (entries []entry) {
+// noteEntries returns an entry for each note on a function, a phase or a field of the book's etcd. The entry leads to
+// the code, or to the list in its walk if the pages do not show etcd's source. A struct always leads to that list.
+func (c *companion) noteEntries(p *page) (entries []entry) {
 	for _, w := range p.book.walks {
-		for _, f := range w.Functions(c.functions()) {
-			url := w.File() + "#" + functionsID
-			if c.ShowEtcd {
-				url = fmt.Sprintf("etcd/%s#L%d", f.File(), f.Line)
+		add := func(place walk.Place, text lang.Text, listID string) {
+			e := etcdEntry(p, "note", place)
+			e.Text = plain(text.In(p.In))
+			if !c.ShowEtcd {
+				e.URL = p.Link(w.File() + "#" + listID)
 			}
-			where := "etcd 3.3 · " + f.Path + " — " + plain(f.Text.In(p.In))
-			entries = append(entries, entry{Kind: "function", Title: f.Symbol, Where: where, URL: p.Link(url)})
+			entries = append(entries, e)
+		}
+
+		for _, f := range w.Functions(c.functions()) {
+			add(f.Place, f.Text, functionsID)
+			for _, phase := range f.Phases {
+				add(phase.Place, phase.Text, functionsID)
+			}
+		}
+		for _, rows := range c.bridge().Structs(w) {
+			whole := etcdEntry(p, "note", rows[0].Book[0])
+			whole.Title, _ = rows[0].Fields()
+			whole.URL = p.Link(w.File() + "#" + fieldsID)
+			entries = append(entries, whole)
+
+			for _, row := range rows {
+				for _, field := range row.Book {
+					add(field, row.Note, fieldsID)
+				}
+			}
 		}
 	}
 	return entries

@@ -2,9 +2,11 @@ package companion
 
 import (
 	"encoding/json"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
+	"testing/fstest"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -16,11 +18,13 @@ func TestTheSearchIndexHasEveryKindOfEntry(t *testing.T) {
 	for _, c := range []struct{ kind, title, url string }{
 		{"a section", "2.2 Log replication", "/en/ch02-raft/book/en/2.2.md"},
 		{"a question", "When is an entry committed", "/en/ch02-raft/book/en/2.2.md#stop4"},
-		{"a stop", "A majority commits", "/en/ch02-raft/book/en/2.2.md#stop4"},
+		{"a stop", "Expiry · lessor.findExpiredLeases", "/en/ch06-storage/book/en/6.2.3.md#stop5"},
+		{"another stop", "A majority commits", "/en/ch02-raft/book/en/2.2.md#stop4"},
 		{"an error message", "request timed out, sometimes", "/en/ch01-intro/QUESTIONS.md#a-request-fails"},
 		{"a lab", "Lab 2A", "/en/labs/2a-election/README.md"},
 		{"a word", "多數", "/en/ch01-intro/GLOSSARY.md"}, // The glossary lists each term in Chinese too.
-		{"a name of etcd", "raftLog.maybeCommit", "/en/ch02-raft/paper/replicate.go#L"},
+		{"a path", "A get", "/en/final/course/paths/get.md"},
+		{"a name of etcd", ", raftLog.maybeCommit", "/en/ch02-raft/paper/replicate.go#L"},
 	} {
 		at := slices.IndexFunc(index, func(e entry) bool { return strings.Contains(e.Title, c.title) })
 		if assert.GreaterOrEqual(t, at, 0, c.kind) {
@@ -30,6 +34,25 @@ func TestTheSearchIndexHasEveryKindOfEntry(t *testing.T) {
 	for _, e := range index {
 		assert.NotRegexp(t, "`|\\]\\(|<!--|^-+$", e.Title+e.Where+e.Text, "Markdown in %s", e.URL)
 	}
+}
+
+// Without etcd's source, the search must still lead to etcd's files.
+func TestTheSearchListsEtcdsFilesWithoutTheSource(t *testing.T) {
+	assert.Contains(t, visit(thesePages(), "/en/source.json").Body.String(),
+		`"https://github.com/etcd-io/etcd/blob/v3.3.8/raft/raft.go"`)
+}
+
+func TestEveryKindOfDeclarationIsListed(t *testing.T) {
+	files := fstest.MapFS{
+		"v3.3.8/p/a.go":      {Data: []byte("package p\nconst C = 1\ntype T struct{ f int }\nfunc (*T) m() {}\n")},
+		"v3.3.8/p/a_test.go": {Data: []byte("package p\nfunc helper() {}\n")},
+		"v3.3.8/README.md":   {},
+	}
+	var got []string
+	for _, place := range declaredIn(files) {
+		got = append(got, fmt.Sprintf("%s:%s:%d", place.Path, place.Symbol, place.Line))
+	}
+	assert.Equal(t, []string{"p/a.go::0", "p/a.go:C:2", "p/a.go:T:3", "p/a.go:T.f:3", "p/a.go:T.m:4"}, got)
 }
 
 // A walk opens with questions, each of which may end by saying in parentheses where it is answered. answerOf must

@@ -71,7 +71,14 @@ func TestANameLeadsToItsDeclarationAndBack(t *testing.T) {
 func TestSearchFindsEtcdsFunctionFirst(t *testing.T) {
 	b := newTab(t, pagesWithEtcd(t))
 	b.open("/en/contents")
-	b.press("/applyTxn")
+	b.press("/r.bcastappend()") // has no note, so only the source knows it
+	b.waitFor(`$("#finder a")?.href.includes("/etcd/v3.3.8/raft/raft.go#L")`)
+	eval[any](b, `$("#finder input").select()`)
+	b.press("raft.go:911")
+	b.waitFor(`$("#finder a[href$='/raft/raft.go#L911']")?.textContent.includes("stepLeader")`)
+
+	eval[any](b, `$("#finder input").select()`)
+	b.press("applyTxn")
 	b.waitFor(`$("#finder li")?.textContent.startsWith("applierV3backend.applyTxn")`)
 	b.press(kb.Enter)
 	b.waitFor(`location.pathname.endsWith("v3.3.8/etcdserver/apply.go") && $("#L502:target")`)

@@ -87,23 +87,39 @@ func TestTheFirstSearchResultIsTheRightOne(t *testing.T) {
 			{"read idnex", "3.1.5d"},
 			{"torn write", "5.1.3 Reading the log"},
 			{"context deadline exceeded", "context deadline exceeded"},
-			{"maybeCommit", "raft.maybeCommit"},
+			{"maybeCommit", ".maybeCommit"},
 			{"readwaitc", "EtcdServer"},
 			{"mvcc", "6.2.1c"},
 			{"kuber", "How does Kubernetes build on"},
+			{"read path", "A get"},
+			{"chapter 5", "Lesson 5"},
 			{"lab 2a", "Lab 2A"},
 		},
 		"zh-CN": {
 			{"如何选举", "2.1 Leader选举"},
-			{"读写流程", "8.2.2 EtcdServer"},
+			{"读写流程", "etcd 3.3的执行路径"},
 			{"租约过期", "6.2.3 Lessor"},
 			{"脑裂", "etcd会出现脑裂吗"},
 			{"分布式锁怎么实现", "如何用etcd实现分布式锁"},
-			{"线性一致读", "线性一致的读取"},
+			{"线性一致读", "3.1.5d 线性一致读取"},
 			{"成员变更", "3.1.5e"},
 			{"数据库文件太大", "数据库文件为什么不会变小"},
 			{"备份恢复", "从备份恢复，为什么"},
 			{"日志复值", "2.2 日志复制"},
+			{"§６。２", "6.2.1a"},
+			{"6.2.1c", "6.2.1c"},
+			{"第六章", "第6课"},
+			{"7.1.2节", "7.1 raftNode"},
+			{"3.1.5 选举", "3.1.5b"},
+			{"环境搭建", "1.3.1"},
+			{"死锁", "etcd 3.3 · mvcc/"},
+			{"一次 Put", "一次putetcd 3.3的执行路径"},
+			{"写流程", "一次putetcd 3.3的执行路径"},
+			{"raft.go:911", "raft/raft.go:911"},
+			{"/go/src/etcd/etcdserver/raft.go:200 +0x1a", "etcdserver/raft.go:200"},
+			{"etcd/raft.(*node).run(0xc42, 0x5)", "node.runetcd 3.3"},
+			{"机器学习", "没有找到"},
+			{"红烧肉的做法", "没有找到"},
 			{"腦裂", "etcd会出现脑裂吗"},
 			{"資料庫檔案太大", "数据库文件为什么不会变小"},
 		},
@@ -115,7 +131,8 @@ func TestTheFirstSearchResultIsTheRightOne(t *testing.T) {
 		for _, s := range searches {
 			eval[any](b, `$("#finder input").select()`)
 			command(b, input.InsertText, input.InsertTextParams{Text: s.query})
-			titles, _, _ := strings.Cut(b.text("#finder li"), " — …") // without the excerpt
+			first := b.text("#finder :is(li, [aria-live]:not(:empty))")
+			titles, _, _ := strings.Cut(first, " — …") // without the excerpt
 			assert.Contains(t, titles, s.want, s.query)
 		}
 	}

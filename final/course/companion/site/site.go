@@ -90,7 +90,7 @@ func Write(dir string, o Options, progress io.Writer) error {
 func addressesOf(project fs.FS) []string {
 	all := []string{
 		"", "playground", "game", "live", "contents", "code",
-		"index.json", "conversions.json", "lines.json",
+		"index.json", "source.json", "conversions.json", "lines.json",
 	}
 	for _, demo := range scenario.Demos() {
 		all = append(all, "run.json?demo="+demo.Name)

@@ -6,7 +6,6 @@
 import { html, render } from "./vendor/preact-htm.js";
 import { Arrow, Sized, Tile, around, point, unique } from "./draw.js";
 import { $, $$ } from "./page.js";
-import "./read.js";
 
 const rowHeight = 19;
 const namesWidth = 150;
@@ -101,6 +100,9 @@ function diagram(availableWidth) {
     </svg>
   `;
 }
+
+// Next to the text, the code has a column of its own, and the lines around a step need not be folded.
+for (const unfold of $$(".unfold input")) unfold.checked = innerWidth >= 1100;
 
 const draw = () => render(html`<${Sized}>${diagram}<//>`, $("#pane"));
 $("main").style.setProperty("--diagram", height + "px");

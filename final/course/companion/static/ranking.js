@@ -2,10 +2,11 @@
 // MiniSearch scores the entries. The code here tells it what a word is, in English and in Chinese,
 // and combines the scores of the entries that belong to the same page.
 //
-// A page is a lesson or a walk (a guided reading of the code), and has one entry as a whole and
-// others for its parts. A match is an entry that matches the query. A term is a word in the form in
-// which it is indexed, such as "elect" for "elections".
+// A page is a lesson, a path or a walk (a guided reading of the code), and has one entry as a whole
+// and others for its parts. A match is an entry that matches the query. A term is a word in the form
+// in which it is indexed, such as "elect" for "elections".
 
+import { fileAndLine, findFiles, findNames, findSections, sectionNumber } from "./references.js";
 import MiniSearch from "./vendor/minisearch.js";
 
 const fieldWeights = { title: 2, package: 1.5, text: 1 };
@@ -16,8 +17,8 @@ const kindWeights = {
   answer: 2,
   term: 1,
   lab: 1,
-  name: 1,
-  function: 0.5,
+  name: 0.6,
+  note: 0.7,
 };
 
 // These are the parameters of BM25, the scoring formula. A higher k lets repetitions count for
@@ -31,26 +32,34 @@ const bm25 = { k: 2, b: 0.5, d: 0 };
 // does not win just by being long.
 const decay = 0.8;
 
+// The score of a page is multiplied by this if its title or its keywords contain the whole query,
+// unless that is a single term.
+const phraseWeight = 3;
+
+// Only this many matches are considered, because a common character matches thousands of entries.
+const maxMatches = 300;
+
 // These words turn a subject into a question, but say nothing about the subject.
 const englishFiller = /\b(an?|the|is|are|do|does|how|what|why|works?|of|to|in|and|vs|i|my)\b/gi;
-const chineseFiller = /如何|怎[么麼样樣][办辦]?|[为為是]?什[么麼]是?|[的了吗嗎呢和与與]/g;
+const chineseFiller =
+  /原理|分析|源[码碼]|[详詳]解|如何|怎[么麼样樣]+[办辦]?|[为為是]?什[么麼]是?|[的了吗嗎呢和与與]/g;
 
 // This matches a run of Chinese characters, a section number such as 6.2.1c, or a word.
 const token = /\p{sc=Han}+|\d+(\.\d+)+[a-z]?|[a-zA-Z\d]+/gu;
 const isChinese = text => /\p{sc=Han}/u.test(text);
 
-// tokenize splits text into the terms that are indexed and searched for. The function termOf turns
-// an English word into a term.
-function tokenize(text, termOf) {
+// split splits text into English terms and runs of Chinese characters. The function termOf turns an
+// English word into a term.
+function split(text, termOf) {
   const tokens = text.replace(englishFiller, " ").replace(chineseFiller, " ").match(token) ?? [];
-  return tokens.flatMap(found =>
-    isChinese(found) ? chineseTerms(found) : partsOf(found).map(termOf),
-  );
+  return tokens.flatMap(found => (isChinese(found) ? found : partsOf(found).map(termOf)));
 }
 
-// chineseTerms returns each character and each pair of adjacent characters. Chinese has no spaces
-// between its words, but most of them are one or two characters long.
-function chineseTerms(run) {
+// expand replaces a run of Chinese with each character and each pair of adjacent characters. Chinese
+// has no spaces between its words, but most of them are one or two characters long.
+function expand(run) {
+  if (!isChinese(run)) return [run];
+
   const characters = [...run];
   const pairs = characters.slice(1).map((second, i) => characters[i] + second);
   return [...characters, ...pairs];
@@ -63,26 +72,30 @@ function partsOf(word) {
   return parts.length > 1 ? [word, ...parts] : parts;
 }
 
-// stem removes common endings, so that "elected" and "elections" both become "elect".
+// stem removes common endings, so that "elected" and "elections" both become "elect". It keeps
+// "ready" apart from "read".
 function stem(word) {
   const singular = word.toLowerCase().replace(/(?<=..[^s])s$/, "");
-  return singular.replace(/(?<=...)(ion|ing|i?ed|i?e|y)$/, "");
+  return singular.replace(/(?<=...)(ion|ing|i?ed|i?e|(?<!read)y)$/, "");
 }
+
+const squeeze = text => text.toLowerCase().replaceAll(" ", "");
+const fullTitle = ({ title, keywords = "" }) => `${title} ${keywords}`;
 
 // buildIndex indexes the entries in small batches, so that the reader can type in the meantime.
 export async function buildIndex(entries) {
   const index = new MiniSearch({
     fields: Object.keys(fieldWeights),
     storeFields: ["entry"],
-    tokenize: text => tokenize(text, stem),
+    tokenize: text => split(text, stem).flatMap(expand),
     // MiniSearch scans the branches of its tree of terms one by one, which is slow with thousands
     // of different characters. Encoding them as ASCII leaves few branches at each level.
     processTerm: encodeURI,
-    searchOptions: { tokenize: term => [term] }, // The function search splits the query itself.
+    searchOptions: { tokenize: term => [term] }, // The function findText splits the query itself.
   });
-  const documents = entries.map((entry, id) => ({ ...entry, id, entry }));
+  const documents = entries.map((entry, id) => ({ ...entry, title: fullTitle(entry), id, entry }));
   await index.addAllAsync(documents, { chunkSize: 50 });
-  return index;
+  return { index, entries };
 }
 
 // nearWords returns all the words that one typing mistake can turn into the given one.
@@ -100,9 +113,12 @@ function nearWords(word) {
 // indexed term that the reader may have meant. If nothing is similar, it returns the stem.
 function correct(index, word) {
   const term = stem(word);
+  if (/^\d/.test(word)) return term; // A similar number means something else.
 
-  // Almost any very short word is one mistake away from some other word.
-  const nearTerms = new Set(word.length > 3 ? nearWords(word.toLowerCase()).map(stem) : []);
+  // Almost any very short word is one mistake away from some other word, and a long one has
+  // too many variants to try.
+  const hasNearWords = word.length > 3 && word.length < 13;
+  const nearTerms = new Set(hasNearWords ? nearWords(word.toLowerCase()).map(stem) : []);
   const attempts = [
     { queries: [term] },
     { queries: [{ queries: [term], prefix: true }, ...nearTerms] },
@@ -118,10 +134,10 @@ function correct(index, word) {
 }
 
 // resultOf returns the key by which matches are grouped into one search result. All parts of a
-// lesson or walk share the URL of its page. Any other entry is its own key.
-function resultOf(entry) {
-  const isPartOfPage = ["page", "question", "section"].includes(entry.kind);
-  return isPartOfPage ? entry.url.split("#")[0] : entry;
+// page share its URL, and a declaration shares its file and its title with the notes on it.
+function resultOf({ kind, url, file, title }) {
+  const isPartOfPage = ["page", "question", "section"].includes(kind);
+  return isPartOfPage ? url.split("#")[0] : `${file} ${title}`;
 }
 
 // representative chooses which of a page's matches to show, given the matches with the best one
@@ -133,32 +149,83 @@ function representative(matches) {
   return top?.terms.length >= best.terms.length ? top : best;
 }
 
-// namesFunction reports whether a query is the name of the entry's function, with or without its
-// receiver. A plain word such as "compact" does not count, because it is more likely to be a topic.
-function namesFunction(query, { kind, title }) {
-  const name = query.trim();
-  const looksLikeCode = /[a-z][A-Z]|\./.test(name);
-  return kind === "function" && looksLikeCode && `.${title}`.endsWith(`.${name}`);
+// coverage returns the fraction of a query's words that a match contains, by length. A Chinese
+// character counts only together with a neighbor, if it has one, because unrelated words often share
+// a character. An English word counts as three characters.
+function coverage(words, match) {
+  const has = term => match.terms.includes(encodeURI(term));
+  const covered = words.flatMap(word =>
+    isChinese(word)
+      ? [...word].map((one, i, all) => [word, all[i - 1] + one, one + all[i + 1]].some(has))
+      : Array(3).fill(has(word)),
+  );
+  return covered.filter(Boolean).length / covered.length;
 }
 
-// search returns the terms that it looked for, and the matching entries with the best one first.
-// A lesson or a walk appears only once. A function of etcd that the query names always comes first.
-export function search(index, query) {
-  const terms = tokenize(query, word => correct(index, word));
-  const matches = index.search(
+// findText returns the terms of a query, and the entries that contain them with the best one first.
+function findText(index, query) {
+  const words = split(query, word => correct(index, word));
+
+  // Single characters take the longest to search for, and a whole sentence does not need them.
+  const terms = words.flatMap(expand).filter((term, _, all) => term.length > 1 || all.length < 20);
+
+  const hasPhrase = entry =>
+    entry.kind === "page" && terms.length > 1 && squeeze(fullTitle(entry)).includes(squeeze(query));
+  const scored = index.search(
     { queries: terms },
     {
       bm25,
       boost: fieldWeights,
-      boostDocument: (_id, _term, { entry }) => kindWeights[entry.kind],
+      boostDocument: (_id, _term, { entry }) =>
+        kindWeights[entry.kind] * (hasPhrase(entry) ? phraseWeight : 1),
     },
   );
+  const matches = scored.slice(0, maxMatches).filter(match => coverage(words, match) > 0);
+
+  // The query is off topic unless it has a word from the glossary, or an entry has most of it.
+  const isInGlossary = ({ kind, title }) =>
+    kind === "term" && query.includes(title.split(/[、（]| ·/)[0]);
+  const isRelated = match => isInGlossary(match.entry) || coverage(words, match) > 0.5;
+  if (!matches.some(isRelated)) return { terms, texts: [] };
 
   const results = [...Map.groupBy(matches, match => resultOf(match.entry)).values()].map(group => ({
     entry: representative(group).entry,
     score: group.reduce((sum, match, i) => sum + match.score * decay ** i, 0),
-    isNamed: namesFunction(query, group[0].entry),
   }));
-  results.sort((a, b) => Number(b.isNamed) - Number(a.isNamed) || b.score - a.score);
-  return { terms, entries: results.map(result => result.entry) };
+  results.sort((a, b) => b.score - a.score);
+  return { terms, texts: results.map(result => result.entry) };
+}
+
+// search returns the terms that it looked for, and the matching entries with the best one first.
+// Its arguments are the result of buildIndex, the entries for etcd's source, and the reader's input.
+export function search({ index, entries }, source, input) {
+  // A Chinese input method may produce full-width digits and punctuation.
+  const query = input
+    .normalize("NFKC")
+    .replace(/。(?=\w)/g, ".")
+    .trim();
+  const sections = findSections(entries, query);
+  const withoutSection = sections.length > 0 ? query.replace(sectionNumber, "") : query;
+  const subject = withoutSection.replace(fileAndLine, "");
+  const all = entries.concat(source);
+
+  const { terms, texts } = findText(index, subject);
+  const names = unique(findNames(all, subject));
+  const inSections = texts.filter(text => sections.some(({ url }) => text.url.startsWith(url)));
+
+  // A word such as "compact" is more likely to be a topic than a name. Either way, the first three
+  // results cover both meanings.
+  const looksLikeCode = /[a-z][A-Z]|[.(]/.test(subject);
+  const others = looksLikeCode
+    ? [names.slice(0, 2), texts.slice(0, 3), names, texts]
+    : [texts.slice(0, 1), names.slice(0, 1), texts.slice(1, 10), names, texts];
+  return {
+    terms,
+    entries: unique([findFiles(all, query), inSections, sections, ...others].flat()),
+  };
+}
+
+// unique keeps only the first entry of each search result.
+function unique(entries) {
+  return [...Map.groupBy(entries, entry => resultOf(entry)).values()].map(group => group[0]);
 }

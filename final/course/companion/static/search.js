@@ -16,6 +16,9 @@ const context = { before: 30, after: 60 }; // The number of characters to show a
 
 let index;
 
+// source holds the entries for etcd's files and declarations. It is undefined until they arrive.
+let source;
+
 // conversions maps Traditional characters and words to Simplified ones. It is empty in other languages.
 let conversions = {};
 
@@ -34,27 +37,35 @@ function simplify(query) {
 // fill loads the search index if necessary, and shows the results for the current query. page.js
 // calls it each time the dialog opens.
 export async function fill() {
+  const load = async file => (await request(top + file)).json();
   if (!index) {
-    const load = async file => (await request(top + file)).json();
     if (language === "zh-CN") conversions = await load("conversions.json");
     index = await buildIndex(await load("index.json"));
   }
   field.oninput = showResults;
   showResults();
+
+  if (!source) {
+    source = await load("source.json");
+    // Replacing the results would take the focus from a reader who is already choosing one.
+    if (!list.contains(document.activeElement)) showResults();
+  }
 }
 
 function showResults() {
-  const { terms, entries } = search(index, simplify(field.value));
+  const { terms, entries } = search(index, source ?? [], simplify(field.value));
   const longestFirst = terms.toSorted((a, b) => b.length - a.length);
 
-  message.textContent = terms.length > 0 && entries.length === 0 ? dialog.dataset.nothing : "";
+  message.textContent = field.value.trim() && entries.length === 0 ? dialog.dataset.nothing : "";
   list.replaceChildren(
     ...entries.slice(0, maxResults).map(entry => resultItem(entry, longestFirst)),
   );
 }
 
-function resultItem({ title, where, url, text = "" }, terms) {
+function resultItem({ kind, title, where, url, text = "" }, terms) {
   const details = element("small", {}, where, ...excerpt(text, terms));
+  if (kind === "note" && text && !$("mark", details)) details.append(" — ", text);
+
   const link = element("a", { href: linkTo(url), onclick: () => dialog.close() }, title, details);
   return element("li", {}, link);
 }

@@ -10,7 +10,7 @@ export const isSite = "site" in document.body.dataset;
 
 // linkTo returns the URL of the page at an address. See FileOf in site/links.go.
 export function linkTo(address) {
-  if (!isSite) return address;
+  if (!isSite || address.startsWith("https:")) return address;
 
   const file = /\.go(#|$)/.test(address)
     ? address.replace(top, top + "code.html?file=")

@@ -1,0 +1,73 @@
+// This module finds the entries of the search index (see search.go) to which a query refers exactly:
+// by a section's number, by a file's name, or by a declaration's name. Each function returns the
+// best entry first. ranking.js combines the results with those of the full-text search.
+
+// This captures the number in queries such as "6.2.1c", "§6.2 watcher", "第6章" and "chapter 6".
+export const sectionNumber =
+  /^(?:[§第原书書中 ]|ch(?:apter)?|section|lesson|book)*0?(\d(?:\.\d+)+(?:[a-z]\b)?|[\d一二三四五六七八九](?= ?[章课課]|\.?$))[ 章课課小节節]*/i;
+
+// This captures the file's name and the line in "raft.go", "raft/raft.go:911" and "raft.go第911行".
+export const fileAndLine = /[\w./@+-]*?([\w.-]+\.(?:go|proto))\b(?:[ :#L第]+(\d+)行?)?/;
+
+// findSections returns the lessons and walks within a section of the book, in order. For a
+// subsection that has no walk of its own, it returns those of the enclosing section.
+export function findSections(entries, query) {
+  const typed = query.match(sectionNumber)?.[1].toLowerCase();
+  if (!typed) return [];
+
+  const number = String("一二三四五六七八九".indexOf(typed) + 1 || typed);
+  const within = section => entries.filter(entry => entry.walk?.startsWith(section));
+  const parent = number.replace(/(?<=\.\d)(\.\d+|[a-z])$/, "");
+  return within(number).length > 0 ? within(number) : within(parent);
+}
+
+// findFiles returns an entry for each file that the query may mean. The entry leads to the line, and
+// names the declaration that contains it.
+export function findFiles(entries, query) {
+  const [path, name, line] = query.match(fileAndLine) ?? [];
+  if (!path) return [];
+
+  const inFiles = entries.filter(({ file }) => `/${file}`.endsWith(`/${name.toLowerCase()}`));
+  const files = [...Map.groupBy(inFiles, entry => entry.file)].map(([file, group]) => {
+    const { source = [], note = [] } = Object.groupBy(group, entry => entry.kind);
+    const { url, where } = source[0] ?? group[0];
+    const declared = source.filter(entry => entry.line).sort((a, b) => a.line - b.line);
+    const next = declared.findIndex(entry => entry.line > line);
+    return {
+      title: line ? `${file}:${line} ${declared[next - 1]?.title ?? ""}` : file,
+      where,
+      url: url.replace(/#L\d+$|(?<=\.go)$/, line ? `#L${line}` : ""),
+      // The folders in the query decide. Without them, the file with more notes is more likely.
+      score: 1000 * countShared(file, wordsOf(path)) + note.length,
+    };
+  });
+  return files.sort((a, b) => b.score - a.score);
+}
+
+// findNames returns etcd's declarations that the query names, in any case. Packages and receivers
+// only affect the order, because the reader may have copied a call such as "r.bcastAppend()".
+export function findNames(entries, query) {
+  // Leave out the arguments, the suffix of a closure, and words that say what kind of name it is.
+  const decoration =
+    /(?<=\w)(\(|\.func\d).*|\b(func|type|const) | (struct|interface)\b.*|函[数數式]|方法|[结結][构構].?|接口|字段|常量/g;
+  const code = query.replace(decoration, "").trim();
+  const qualifiers = wordsOf(code);
+  const name = qualifiers.pop();
+
+  // A plain word at the end of a sentence is not a name.
+  if (!/^\w+$|([a-z][A-Z]|\.|\) )\w*\W*$/.test(code)) return [];
+
+  const nameOf = title => title.slice(title.indexOf(".") + 1);
+  const named = entries.filter(({ line, title }) => line && nameOf(title).toLowerCase() === name);
+
+  // After the qualifiers, the exact spelling counts, and whether the declaration has a note.
+  const score = ({ file, title, kind }) =>
+    3 * countShared(`${file} ${title}`, qualifiers) +
+    [code.includes(title), code.includes(nameOf(title)), kind === "note"].filter(Boolean).length;
+  return named.sort((a, b) => score(b) - score(a));
+}
+
+const wordsOf = text => text.toLowerCase().match(/\w+/g) ?? [];
+
+// countShared returns how many of the given words occur in a text.
+const countShared = (text, words) => words.filter(word => wordsOf(text).includes(word)).length;
