@@ -136,8 +136,10 @@ var keywords = map[string]lang.Text{
 	"1.3.1":    {EN: "setup", ZH: "環境搭建"},
 	"3.3.1":    {EN: "raftexample", ZH: "raftexample示例分析"},
 	"4.3.1":    {EN: "handlers", ZH: "Handler實例"},
+	"5.1.4":    {EN: "WAL file format", ZH: "WAL檔案格式"},
 	"6.1.1":    {EN: "v2 storage", ZH: "v2版本存儲"},
 	"6.2.1a":   {EN: "v3 storage", ZH: "v3版本存儲"},
+	"7.2":      {EN: "add or remove a node", ZH: "添加節點 刪除節點 擴容 縮容"},
 	"8.1.1":    {EN: "gRPC basics", ZH: "GRPC基礎"},
 }
 

@@ -118,6 +118,7 @@ func TestTheFirstSearchResultIsTheRightOne(t *testing.T) {
 			{"raft.go:911", "raft/raft.go:911"},
 			{"/go/src/etcd/etcdserver/raft.go:200 +0x1a", "etcdserver/raft.go:200"},
 			{"etcd/raft.(*node).run(0xc42, 0x5)", "node.runetcd 3.3"},
+			{"failed to send out heartbeat on time (exceeded the 100ms timeout for 23.4ms)", "heartbeat on time"},
 			{"机器学习", "没有找到"},
 			{"红烧肉的做法", "没有找到"},
 			{"腦裂", "etcd会出现脑裂吗"},

@@ -42,7 +42,7 @@ const maxMatches = 300;
 // These words turn a subject into a question, but say nothing about the subject.
 const englishFiller = /\b(an?|the|is|are|do|does|how|what|why|works?|of|to|in|and|vs|i|my)\b/gi;
 const chineseFiller =
-  /原理|分析|源[码碼]|[详詳]解|如何|怎[么麼样樣]+[办辦]?|[为為是]?什[么麼]是?|[的了吗嗎呢和与與]/g;
+  /原理|作用|[区區][别別]|分析|源[码碼]|[详詳]解|如何|怎[么麼样樣]+[办辦]?|[为為是有]?什[么麼](是|[时時]候)?|[的了吗嗎呢和与與]/g;
 
 // This matches a run of Chinese characters, a section number such as 6.2.1c, or a word.
 const token = /\p{sc=Han}+|\d+(\.\d+)+[a-z]?|[a-zA-Z\d]+/gu;
@@ -151,7 +151,8 @@ function representative(matches) {
 
 // coverage returns the fraction of a query's words that a match contains, by length. A Chinese
 // character counts only together with a neighbor, if it has one, because unrelated words often share
-// a character. An English word counts as three characters.
+// a character. An English word counts as three characters. A long query, such as a line from a log,
+// has details that no entry contains, so 24 characters count as the whole of it.
 function coverage(words, match) {
   const has = term => match.terms.includes(encodeURI(term));
   const covered = words.flatMap(word =>
@@ -159,7 +160,7 @@ function coverage(words, match) {
       ? [...word].map((one, i, all) => [word, all[i - 1] + one, one + all[i + 1]].some(has))
       : Array(3).fill(has(word)),
   );
-  return covered.filter(Boolean).length / covered.length;
+  return covered.filter(Boolean).length / Math.min(covered.length, 24);
 }
 
 // findText returns the terms of a query, and the entries that contain them with the best one first.
