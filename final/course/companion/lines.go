@@ -21,7 +21,7 @@ var eventTitles = map[string]lang.Text{
 	"put":        {EN: "A put", ZH: "一次put"},
 	"get":        {EN: "A get", ZH: "一次get"},
 	"txn":        {EN: "A transaction", ZH: "一個交易"},
-	"watch":      {EN: "A watch and its event", ZH: "一個watch及其事件"},
+	"watch":      {EN: "A watch", ZH: "一次watch"},
 	"catch-up":   {EN: "A watch from an old revision", ZH: "從舊revision開始的watch"},
 	"lease":      {EN: "A lease that expires", ZH: "租約到期"},
 	"renewal":    {EN: "A lease that is renewed", ZH: "一次續約"},

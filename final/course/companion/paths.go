@@ -40,7 +40,7 @@ func (c *companion) readPath(p *page, path walk.Path, text string) {
 	for _, s := range path.Steps {
 		shown := step{Step: s, Handoff: markdown(path.Handoff(s, p.In)), Section: sections[s.Walk]}
 		shown.ID, shown.Number = fmt.Sprint("step", s.Number), s.Number
-		shown.HTML, shown.Recording = markdown(s.Text.In(p.In)), s.Recording()
+		shown.HTML, shown.Recording = markdown(path.Explain(s, p.In)), s.Recording()
 		if files != nil {
 			shown.Versions = c.versionsOf(p, files, nil, []note{{Place: s.Place}})
 		}
@@ -48,8 +48,13 @@ func (c *companion) readPath(p *page, path walk.Path, text string) {
 	}
 
 	p.Tab, p.Title, p.path = "paths", walk.TitleOf(text), path.FileIn
-	_, intro, _ := strings.Cut(walk.WithoutGenerated(text), p.Title)
-	intro += walk.PathLegend.In(p.In)
-	p.Content = map[string]any{"Event": path.Event, "Intro": markdown(intro), "Steps": steps}
+	_, written, _ := strings.Cut(walk.WithoutGenerated(text), p.Title)
+	intro, summary, _ := strings.Cut(written, "\n## ")
+	p.Content = map[string]any{
+		"Event":   path.Event,
+		"Intro":   markdown(intro + walk.PathLegend.In(p.In)),
+		"Steps":   steps,
+		"Summary": markdown("## " + summary),
+	}
 	p.render(http.StatusOK, "path")
 }

@@ -131,7 +131,7 @@ var keywords = map[string]lang.Text{
 	"put":      {EN: "write path", ZH: "write path 寫流程 寫入流程 寫請求 寫路徑"},
 	"get":      {EN: "read path", ZH: "read path 讀流程 讀取流程 讀請求 讀路徑"},
 	"election": {EN: "campaign", ZH: "選舉流程 選主流程"},
-	"watch":    {EN: "notification", ZH: "一次watch"},
+	"watch":    {EN: "notification", ZH: "事件推送"},
 	"restart":  {EN: "recovery", ZH: "一次重啟流程 啟動流程 恢復流程"},
 	"1.3.1":    {EN: "setup", ZH: "環境搭建"},
 	"3.3.1":    {EN: "raftexample", ZH: "raftexample示例分析"},

@@ -100,14 +100,14 @@ func TestAWalkGetsItsCodeAndLinksToEtcd(t *testing.T) {
 
 func TestAPathAndItsWalksLinkToEachOther(t *testing.T) {
 	top := repository()
-	edit(top, walk.PathsFile, "\n", "\nput\tleader\tmain\tgRPC\t2.2\twal/wal.go:WAL.Save:7\tSaves.\t落盤。\n")
+	edit(top, walk.PathsFile, "\n", "\nput\tleader\tmain\tgRPC\t2.2\twal/wal.go:WAL.Save:7\tSaves.\t第1步。\n")
 	page := &fstest.MapFile{Data: []byte("# Put\n\n<!-- generated steps -->\n<!-- end -->\n")}
 	top["final/course/paths/put.md"], top["final/course/paths/put.zh-TW.md"] = page, page
 
 	assert.Contains(t, string(generateTwice(t, walks, top)["ch02/book/en/2.2.md"]),
 		"[Put](../../../final/course/paths/put.md#1-walsave)")
 	path := string(generateTwice(t, guides, top)["final/course/paths/put.zh-CN.md"])
-	for _, want := range []string{"(figures/put.zh-CN.svg)", "### 1. `WAL.Save`\n\n落盘。", "book/zh-CN/2.2.md)"} {
+	for _, want := range []string{"(figures/put.zh-CN.svg)", "### 1. `WAL.Save`", "[第1步](#1-walsave)", "CN/2.2.md)"} {
 		assert.Contains(t, path, want)
 	}
 }

@@ -26,7 +26,7 @@ func (g guide) steps(p walk.Path, title string) string {
 				links += " · " + linkTo(g.file, "§"+w.Title, w.File())
 			}
 		}
-		parts = append(parts, fmt.Sprintf("### %d. `%s`", s.Number, s.Symbol), s.Text.In(g.in), links)
+		parts = append(parts, fmt.Sprintf("### %d. `%s`", s.Number, s.Symbol), p.Explain(s, g.in), links)
 	}
 	return strings.Join(parts, "\n\n")
 }

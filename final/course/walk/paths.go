@@ -3,6 +3,7 @@ package walk
 import (
 	"fmt"
 	"io/fs"
+	"regexp"
 	"strconv"
 	"strings"
 
@@ -23,12 +24,13 @@ type Path struct {
 // PathLegend explains the diagram of a path.
 var PathLegend = lang.Text{
 	EN: "In the diagram, each row is a goroutine, each number a step, and each arrow a channel, a queue or a message. " +
-		"Goroutines run concurrently, so this is one possible order.",
-	ZH: "圖中每一行是一個goroutine，數字是步驟，箭頭是channel、佇列或訊息。各個goroutine同時執行，這只是其中一種可能的順序。",
+		"The notes call `raftNode.start` the raft loop. Goroutines run concurrently, so this is one possible order.",
+	ZH: "圖中每一行是一個goroutine，數字是步驟，箭頭是channel、佇列或訊息。下文的「raft迴圈」指`raftNode.start`那一行。" +
+		"各個goroutine同時執行，這只是其中一種可能的順序。",
 }
 
-// FileIn returns the name of the path's Markdown page. Its title and introduction are written by hand, and go generate
-// adds the steps.
+// FileIn returns the name of the path's Markdown page. Its introduction and its summary are written by hand, and
+// go generate puts the steps between them.
 func (p Path) FileIn(l lang.Language) string { return l.Document("final/course/paths/" + p.Event) }
 
 // FigureIn returns the name of the file that holds the path's diagram.
@@ -65,12 +67,27 @@ func (s Step) Anchor() string {
 // Member returns the name of the member that runs s.
 func (s Step) Member() lang.Text {
 	switch {
+	case s.Recording() == "election-leader":
+		return lang.Text{EN: "Winner", ZH: "最終當選的成員"}
+	case s.Recording() == "election-follower":
+		return lang.Text{EN: "Voter", ZH: "投票的成員"}
 	case s.Role == "follower":
 		return lang.Text{EN: "Follower", ZH: "Follower"}
-	case s.Event == "election":
-		return lang.Text{EN: "Winner", ZH: "最終當選的成員"}
 	}
 	return lang.Text{EN: "Leader", ZH: "Leader"}
+}
+
+var stepReference = regexp.MustCompile(`\bstep (\d+)|第(\d+)步`)
+
+// Explain returns the note on s, with a link for each single step that it mentions.
+func (p Path) Explain(s Step, l lang.Language) string {
+	return stepReference.ReplaceAllStringFunc(s.Text.In(l), func(words string) string {
+		n, _ := strconv.Atoi(stepReference.ReplaceAllString(words, "$1$2")) // the pattern matches only digits
+		if n < 1 || n > len(p.Steps) {
+			return words
+		}
+		return "[" + words + "](#" + p.Steps[n-1].Anchor() + ")"
+	})
 }
 
 // Handoff returns a line of Markdown that says in which goroutine s runs, and how the event gets there. It returns ""
@@ -88,7 +105,7 @@ func (p Path) Handoff(s Step, l lang.Language) string {
 	case "go":
 		how = lang.Text{EN: ", started in step %d", ZH: "，在第%d步啟動"}.With(s.From)
 	default:
-		how = lang.Text{EN: ", from step %d through `%s`", ZH: "，由第%d步經`%s`傳來"}.With(s.From, s.Via)
+		how = lang.Text{EN: ", from step %d through `%s`", ZH: "，上接第%d步（經`%s`）"}.With(s.From, s.Via)
 	}
 	return fmt.Sprintf("**%s** · goroutine `%s`%s", s.Member().In(l), s.Goroutine, how.In(l))
 }
