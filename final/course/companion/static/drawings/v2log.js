@@ -192,7 +192,8 @@ function Lock({ state, states, past, height, mark, view, say }) {
   }
 
   function drawLane(store, i) {
-    const y = axisY + (i + 0.5) * laneHeight;
+    const clockRoom = view.wide && store.clock ? 66 : 0;
+    const y = Math.min(axisY + (i + 0.5) * laneHeight, height - clockRoom);
     const log = entries.filter(entry => entry.member === store.name);
     const x = view.secondX(1);
     const points = vertical(x, y - laneHeight + 24, y - 24);
