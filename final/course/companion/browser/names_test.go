@@ -67,6 +67,22 @@ func TestANameLeadsToItsDeclarationAndBack(t *testing.T) {
 	assert.Contains(t, b.text("#candidates"), "ReadTx")
 }
 
+func TestANameOpensWithTheKeyboard(t *testing.T) {
+	b := newTab(t, pagesWithEtcd(t))
+	b.open(raftNodeWalk + "#stop2")
+	b.click("#stop2 li:last-child a") // This points to the call of Advance.
+	b.waitSentence("")
+	step := b.text(".count b")
+
+	eval[any](b, `$("#stop2 .listings").focus()`)
+	b.press(kb.Enter + kb.ArrowDown + kb.ArrowUp + kb.ArrowRight)
+	assert.Equal(t, "Advance", eval[string](b, `document.activeElement.textContent`))
+	assert.Equal(t, step, b.text(".count b"), "the arrow key has moved the picture")
+
+	b.press(kb.Enter)
+	b.waitFor(`location.pathname.endsWith("/raft/node.go") && $(":target").textContent.includes("Advance")`)
+}
+
 // The name of one of etcd's functions must find that function first, ahead of the walks that mention it.
 func TestSearchFindsEtcdsFunctionFirst(t *testing.T) {
 	b := newTab(t, pagesWithEtcd(t))

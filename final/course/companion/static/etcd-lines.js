@@ -2,7 +2,7 @@
 // others. A recording lists the lines that the book's version of etcd ran during one event, such as
 // a put. See lines.go. The module works both on a whole file and on an excerpt next to a text.
 
-import { $, $$, element } from "./page.js";
+import { $, $$, element, isInView } from "./page.js";
 import { request } from "./fetch.js";
 import { top } from "./server.js";
 
@@ -26,22 +26,37 @@ function mark(lines, recording, idle) {
 }
 
 // setUpControl fills the menu of recordings that belongs to one listing of code. The menu is inside
-// the element "control". It offers the recordings that run at least one line of the listing, and
-// choosing one highlights its lines. If there is no such recording, the menu stays hidden.
+// the element "control". Choosing a recording highlights its lines. If no recording ran any line of
+// the listing, the menu stays hidden.
 function setUpControl(control, recordings) {
   const listing = control.closest("[data-version], main");
   const lines = $$(".lines > div", listing);
   const idle = recordings.filter(recording => recording.event === "idle");
-  const offered = recordings.filter(recording => lines.some(line => hasRun(recording, line)));
-  if (offered.length === 0) return;
+  const relevant = recordings.filter(recording => lines.some(line => hasRun(recording, line)));
+  if (relevant.length === 0) return;
 
   const link = $("a", control);
   const select = $("select", control);
-  for (const { id, title, who } of offered) {
-    select.append(element("option", { value: id }, `${title} · ${who}`));
+  const [none] = select.options;
+
+  // offer fills the menu with the chosen recording, and those that ran one of the given lines. The
+  // lines that an idle cluster runs are in nearly every recording, so they count only for its own.
+  function offer(chosenID, shown) {
+    const busy = shown.filter(line => !idle.some(quiet => hasRun(quiet, line)));
+    select.replaceChildren(none);
+    for (const recording of relevant) {
+      const { id, title, who } = recording;
+      const selected = id === chosenID;
+      const counted = idle.includes(recording) ? shown : busy;
+      if (selected || counted.some(line => hasRun(recording, line))) {
+        select.append(element("option", { value: id, selected }, `${title} · ${who}`));
+      }
+    }
   }
+
+  select.onfocus = select.onpointerenter = () => offer(select.value, lines.filter(isInView));
   select.onchange = () => {
-    const chosen = offered.find(recording => recording.id === select.value);
+    const chosen = relevant.find(recording => recording.id === select.value);
     mark(lines, chosen, idle);
     listing.classList.toggle("recorded", Boolean(chosen));
     if (chosen) link.href = link.href.replace(/(?<=\/lines\/)[\w-]+(?=(\.html)?$)/, chosen.event);
@@ -49,7 +64,7 @@ function setUpControl(control, recordings) {
 
   // An excerpt names the recording that fits it. For a whole file, the URL does.
   const wanted = listing.dataset.recording ?? new URLSearchParams(location.search).get("lines");
-  select.value = offered.some(recording => recording.id === wanted) ? wanted : "";
+  offer(wanted, []);
   select.onchange();
   control.hidden = false;
 }

@@ -5,24 +5,25 @@
 // A name is identified by its position, as in raft/log.go:76:19. In the URL of a file, the
 // parameter "name" is the position of the name that the panel describes.
 
-import { $, $$, element, onKey } from "./page.js";
+import { $, $$, element, isInView, onKey } from "./page.js";
 import { request } from "./fetch.js";
 import { awaitWork, isSite, top } from "./server.js";
 
 const codeLines = '[data-tag="v3.3.8"][data-path$=".go"]:not([data-path$="_test.go"]) .lines > div';
 const panel = $("#lookup");
 
-// markNames wraps each name on a line in a <var> element. This happens only when the pointer
-// reaches the line, because a file can have more than ten thousand names.
+// markNames wraps each name on a line in a <var> element. This happens only when the pointer or
+// the focus reaches the line, because a file can have more than ten thousand names.
 function markNames(line) {
   if ($("var", line)) return;
 
   // Keywords, comments and literals are in elements of their own, so they are skipped.
   const code = $(":scope > span", line) ?? line;
   const texts = [...code.childNodes].filter(node => node instanceof Text);
+  const wrap = name => element("var", { tabIndex: -1 }, name);
   for (const text of texts) {
     const parts = text.data.split(/(\w+)/); // The names are at the odd indexes.
-    text.replaceWith(...parts.map((part, i) => (i % 2 ? element("var", {}, part) : part)));
+    text.replaceWith(...parts.map((part, i) => (i % 2 ? wrap(part) : part)));
   }
 }
 
@@ -123,12 +124,52 @@ function handleClick({ target }) {
   if (line && target.matches("var") && !isSelecting) follow(target, line);
 }
 
+// focusFirstName moves the focus to the first name on the given lines that is not folded away.
+function focusFirstName(lines) {
+  for (const line of lines) {
+    markNames(line);
+    const name = $("var", line);
+    if (name?.checkVisibility()) {
+      name.focus();
+      return;
+    }
+  }
+}
+
+// handleKey lets the keyboard reach the names, of which there are too many for the Tab key. Enter
+// moves the focus from a listing to a name, the arrow keys select another, and Enter opens it.
+function handleKey(event) {
+  const { target, key } = event;
+  const listing = target.closest(".listings, .whole .lines");
+  if (!listing || event.altKey || event.metaKey) return;
+
+  const lines = $$(codeLines, listing);
+  if (target === listing && key === "Enter") {
+    const shown = lines.filter(isInView);
+    focusFirstName([...shown.filter(line => line.matches(".pointed, :target")), ...shown]);
+  }
+  if (!target.matches("var")) return;
+
+  const line = target.closest(codeLines);
+  const names = $$("var", line);
+  if (key === "Enter") follow(target, line);
+  else if (key === "ArrowLeft") names[names.indexOf(target) - 1]?.focus();
+  else if (key === "ArrowRight") names[names.indexOf(target) + 1]?.focus();
+  else if (key === "ArrowUp") focusFirstName(lines.slice(0, lines.indexOf(line)).reverse());
+  else if (key === "ArrowDown") focusFirstName(lines.slice(lines.indexOf(line) + 1));
+  else return;
+
+  event.preventDefault();
+  event.stopPropagation(); // The arrow keys would also move the picture.
+}
+
 // setUpNames makes the names clickable, except on a static site, which has no server to ask.
 export function setUpNames() {
   if (isSite) return;
 
   document.body.addEventListener("pointerover", handlePointer);
   document.body.addEventListener("click", handleClick);
+  document.body.addEventListener("keydown", handleKey);
   const close = () => (panel.hidden = true);
   $("button", panel).onclick = close;
   onKey("Escape", close);
