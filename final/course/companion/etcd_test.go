@@ -94,8 +94,8 @@ func TestAnotherSiteCannotStartTheDownload(t *testing.T) {
 	assert.Equal(t, http.StatusForbidden, response.Code)
 }
 
-// A link to a line of etcd's source becomes a note. The note has the link's title, or else its text if the link is in
-// a numbered step. Any other link to a line only highlights it.
+// A link to a line of etcd's source becomes a note. The note has the link's title, and the number of its step if it is
+// in a numbered list. It never repeats the link's text.
 func TestLinksBecomeNotes(t *testing.T) {
 	const file = "https://github.com/etcd-io/etcd/blob/v3.3.8/raft/log.go"
 	prose := "1. It looks, and then\n   [reads `ents[0]`](" + file + "#L7).\n" +
@@ -107,7 +107,7 @@ func TestLinksBecomeNotes(t *testing.T) {
 	for _, n := range linkNotes(prose) {
 		got = append(got, fmt.Sprintf("%d|%s|%s", n.Line, n.Step, strings.TrimSpace(textOf(string(n.HTML)))))
 	}
-	assert.Equal(t, []string{"7|1|reads ents[0]", "8|2|An entry is lost.", "9||", "10||a[0] is gone."}, got)
+	assert.Equal(t, []string{"7|1|", "8|2|An entry is lost.", "9||", "10||a[0] is gone."}, got)
 }
 
 // A long function is folded, but not where a phase begins or where the text links to it, even if the link has no

@@ -1,7 +1,6 @@
 package companion
 
 import (
-	"cmp"
 	"fmt"
 	"html/template"
 	"io/fs"
@@ -36,8 +35,8 @@ var (
 	openStep = regexp.MustCompile(`(?m)^(\d+)\. .*(?:\n +.*)*\z`)
 )
 
-// linkNotes returns a note for each link in prose that leads to a line of etcd. The note is the link's title.
-// Without a title, it is the link's text in a numbered step, and empty anywhere else.
+// linkNotes returns a note for each link in prose that leads to a line of etcd. The note is the link's title,
+// which may be empty.
 func linkNotes(prose string) (notes []note) {
 	for _, at := range markdownLink.FindAllStringSubmatchIndex(prose, -1) {
 		place, ok := walk.PlaceAt(prose[at[4]:at[5]])
@@ -45,13 +44,10 @@ func linkNotes(prose string) (notes []note) {
 			continue
 		}
 
-		n := note{Place: place}
-		text, title := prose[at[2]:at[3]], prose[at[6]:at[7]]
+		n := note{Place: place, HTML: markdown(prose[at[6]:at[7]])}
 		if m := openStep.FindStringSubmatch(prose[:at[0]]); m != nil {
 			n.Step = m[1]
-			title = cmp.Or(title, text)
 		}
-		n.HTML = markdown(title)
 		notes = append(notes, n)
 	}
 	return notes

@@ -46,8 +46,8 @@
 //
 // At a stop, the web pages show etcd's code by default. If the stop links to a line of it, that line is
 // highlighted, and is never folded away. If the link has a title, the title appears as a note below the line, so
-// it must make sense by itself. A title contains no double quotes, parentheses or "|". In a numbered step, a link
-// without a title uses its text as the note.
+// it must make sense by itself. A title contains no double quotes, parentheses or "|". If the link is in a numbered
+// step, the line is marked with that number.
 //
 //	[exits](https://github.com/…/raft.go#L233 "After a failed save, nobody knows what is on the disk.")
 //

@@ -45,7 +45,8 @@ func TestAStopHasThreeVersions(t *testing.T) {
 	// The last step is far below the first, so its line has to be scrolled into view.
 	b.click("#stop2 li:last-child a")
 	b.waitFor(`(line => line.dataset.n === "295" && line.getBoundingClientRect().bottom < innerHeight)($("div.pointed"))`)
-	assert.Equal(t, "6calls Advance", b.text("div.pointed + .remark")) // The step's number precedes its text.
+	assert.Equal(t, "6", b.text("div.pointed small"))
+	assert.NotContains(t, b.text("#stop2 .versions"), "calls Advance", "the code repeats the step's text")
 
 	b.waitFor(`$("#stop2 .recorded .ran")`)
 	assert.Empty(t, b.findings()) // findings lists the accessibility problems of the page.
@@ -62,10 +63,12 @@ func TestAStopHasThreeVersions(t *testing.T) {
 	// The section on struct fields has only one version, so its remarks must be visible whatever the choice is.
 	b.click(`.stops [href="#fields"]`)
 	b.waitFor(`$$("#fields .remark").some(note => note.checkVisibility() && note.textContent.includes("MsgSnap"))`)
+	b.click("#fields summary") // The table has the same notes.
+	b.waitFor(`!$$("#fields .remark").some(note => note.checkVisibility())`)
 }
 
-// An entry in a walk's list of functions opens its code, with its note above it. The list has no cue, so the code
-// takes the place of the picture.
+// An entry in a walk's list of functions opens its code, which does not repeat the note. The list has no cue, so
+// the code takes the place of the picture.
 func TestTheListOfFunctionsOpensTheirCode(t *testing.T) {
 	b := newTab(t, pagesWithEtcd(t))
 	b.resize(1280, 720)
@@ -79,12 +82,31 @@ func TestTheListOfFunctionsOpensTheirCode(t *testing.T) {
 		link.click();
 	})`)
 	b.waitFor(`$("#functions ol > li:last-child > a").hash === "#L" + $("div.pointed").dataset.n`)
-	b.waitFor(`(box => box.top > 80 && box.bottom < innerHeight)($(".summary:has(+ .pointed)").getBoundingClientRect())`)
-	assert.Equal(t, "hidden", eval[string](b, `getComputedStyle($("#pane")).visibility`))
+	b.waitFor(`(box => box.top > 80 && box.bottom < innerHeight)($("div.pointed").getBoundingClientRect())`)
+	assert.False(t, eval[bool](b, `$(".summary:has(+ .pointed)").checkVisibility()`))
+	assert.False(t, eval[bool](b, `$("#pane").checkVisibility()`))
 	assert.Empty(t, b.findings())
 
 	eval[any](b, `$$("details").forEach(details => details.open = true)`)
 	assert.Zero(t, eval[int](b, `$$("table").filter(table => table.scrollWidth > table.clientWidth).length`))
+}
+
+// In a long file, the menu of recordings depends on the lines that the reader has scrolled to.
+func TestTheMenuOffersTheRecordingsThatRanTheCodeInView(t *testing.T) {
+	b := newTab(t, pagesWithEtcd(t))
+	b.open("/en/etcd/v3.3.8/raft/raft.go")
+	b.waitFor(`$(".recordings").checkVisibility()`)
+	offeredAt := func(function string) []string {
+		return eval[[]string](b, `(menu => {
+			$$(".lines > div").find(line => line.textContent.includes(") `+function+`(")).scrollIntoView();
+			menu.dispatchEvent(new Event("focus"));
+			return [...menu.options].map(option => option.value.split("-")[0]);
+		})($(".recordings select"))`)
+	}
+
+	assert.Contains(t, offeredAt("appendEntry"), "put")
+	assert.Contains(t, offeredAt("campaign"), "election")
+	assert.NotContains(t, offeredAt("campaign"), "put")
 }
 
 // The live page can record which lines of the book's etcd run. The test records one put, and follows the link from

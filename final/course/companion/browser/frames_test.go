@@ -71,9 +71,9 @@ func (b *tab) showFrame(step int, width int64) {
 	b.t.Helper()
 	b.waitFor(`((slider, stage, drawn) => {
 		if (slider.value !== "%d") { slider.value = %[1]d; slider.dispatchEvent(new Event("input")); }
-		const box = stage.getBoundingClientRect();
+		const box = getComputedStyle(stage);
 		return innerWidth === %d
-			&& ["width", "height"].every(side => Math.abs(drawn.getAttribute(side) - box[side]) < 1);
+			&& ["width", "height"].every(side => Math.abs(drawn.getAttribute(side) - parseFloat(box[side])) < 1);
 	})($(".transport input"), $(".stage"), $("[data-drawing]"))`, step, width)
 }
 

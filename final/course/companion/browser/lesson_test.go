@@ -108,14 +108,15 @@ func TestTheWheelScrollsTheTextFromOverThePicture(t *testing.T) {
 	b.waitFor(`$("article").scrollTop >= 300`)
 }
 
-// If a section begins without a picture, the pane must keep the last one, and not start the section's first demo.
+// If a section begins without a picture, the pane must stay empty, and not start the section's first demo.
 func TestASectionThatBeginsWithoutAPicture(t *testing.T) {
 	b := newTab(t, pages)
 	b.open("/en/ch04-rafthttp/README.md#is-the-link-dead-or-only-quiet")
 	b.waitSentence("S2 missed three entries")
+	assert.False(t, eval[bool](b, `$(".stage").checkVisibility({visibilityProperty: true})`))
 }
 
-// Next to a passage without a picture, the last picture is dimmed on a laptop, and folded away on a phone. Neither
+// Next to a passage without a picture, the last picture is hidden on a laptop, and folded away on a phone. Neither
 // may move the text.
 func TestAPassageWithoutAPicture(t *testing.T) {
 	const (
@@ -131,7 +132,7 @@ func TestAPassageWithoutAPicture(t *testing.T) {
 
 	b := newTab(t, pages)
 	for width, isSetAside := range map[int64]string{
-		1440: `$("#pane .picture").checkVisibility() && getComputedStyle($("#pane .stage")).opacity === "0.25"`,
+		1440: `!$("#pane .picture").checkVisibility({visibilityProperty: true})`,
 		390:  `!!document.elementFromPoint(100, 100).closest("article")`,
 	} {
 		b.resize(width, 844)

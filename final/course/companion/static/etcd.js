@@ -89,8 +89,7 @@ function point(link) {
   line.classList.add("pointed");
 
   const box = line.closest(".listings");
-  const start = line.previousElementSibling?.closest(".summary") ?? line;
-  const top = start.getBoundingClientRect().top - box.getBoundingClientRect().top;
+  const top = line.getBoundingClientRect().top - box.getBoundingClientRect().top;
   const isInView = box.clientHeight / 10 < top && top < box.clientHeight / 2;
   if (!isInView) box.scrollTo({ top: box.scrollTop + top - box.clientHeight / 3 });
 }
@@ -116,6 +115,11 @@ export function followReader(section, readingLine) {
   const isReadable = link => section.contains(link) && !link.closest("details:not([open])");
   const links = [...lines.keys()].filter(isReadable);
   point(links.findLast(link => link.getBoundingClientRect().top <= readingLine) ?? links[0]);
+
+  // Without a link, skip the doc comment, which could fill the room below the picture.
+  const box = $(".listings", section);
+  const summary = box && $(".source:first-child .summary", box);
+  if (links.length === 0 && summary) box.scrollTop ||= summary.offsetTop - box.offsetTop;
 }
 
 for (const checkbox of $$(".versions .unfold input")) {

@@ -613,7 +613,7 @@ function showStart(cue) {
 async function follow(cue) {
   state = { ...state, chosen: cue, exploring: false };
   const isOpen = await open({ demo: cue.dataset.demo }, startOf(cue));
-  if (!isOpen || isShowing(cue)) return;
+  if (!isOpen || state.chosen !== cue || isShowing(cue)) return;
 
   const isLatest = beginMove();
   set({ heading: cue });

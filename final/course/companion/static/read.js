@@ -173,6 +173,7 @@ main.addEventListener("visit", ({ target }) => {
   if (section !== currentSection) {
     enter(section);
     announceCue(topOf(target));
+    followReader(section, topOf(target));
   }
   handledPosition = scrollPosition();
 });
@@ -192,6 +193,18 @@ if (innerWidth < 700) {
   const narrow = line => line.trim().split(/ {2,}/).map(keepTogether).join("  ");
   for (const output of $$(".lesson section > pre:not(.command) > code:not([class])"))
     output.textContent = output.textContent.replace(/.+/g, narrow);
+}
+
+// look.css reduces the font of a diagram or of output until its longest line fits. A Chinese
+// character is 5/3 as wide as a character of the monospaced font.
+const columnsOf = line => line.length + (line.replace(/[^\u3000-\uffef]/g, "").length * 2) / 3;
+for (const block of $$("pre:not(.command, :has(.language-go))", article)) {
+  block.style.setProperty("--columns", Math.max(...block.textContent.split("\n").map(columnsOf)));
+}
+
+// A path in a table may break after a slash.
+for (const cell of $$("td:not(:has(*))", article)) {
+  cell.innerHTML = cell.innerHTML.replace(/(?<=\w{4})\//g, "/<wbr>");
 }
 
 // A flag must not break after one of its hyphens.
