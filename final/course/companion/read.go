@@ -229,7 +229,9 @@ func (c *companion) part(p *page, w, english walk.Walk, i int, chunk walk.Text) 
 		result.Anchor = anchor(heading)
 	case s.Kind == walk.AtStop:
 		result.Code = c.stopCode(p, english, english.Stops[s.Stop-1])
-		result.Code.introduce(w.Stops[s.Stop-1].Difference)
+		if result.Code != nil {
+			result.Code.Difference = markdown(w.Stops[s.Stop-1].Difference)
+		}
 		result.Recording = english.Stops[s.Stop-1].Recording
 	}
 

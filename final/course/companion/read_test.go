@@ -199,3 +199,8 @@ func FuzzHighlightKeepsTheText(f *testing.F) {
 		assert.Equal(t, strings.ReplaceAll(strings.ToValidUTF8(source, "�"), "\r", ""), strings.Join(lines, "\n"))
 	})
 }
+
+func TestOurCodeIsShownWithHowItDiffers(t *testing.T) {
+	page := visit(thesePages(), "/en/ch06-storage/book/en/6.2.3.md").Body.String()
+	assert.Contains(t, within(page, `section id="stop5"`), `<div class="difference"><p>Instead of scanning`)
+}

@@ -19,7 +19,8 @@ type code struct {
 	Folder, File string
 	URL          string // the page that shows the whole file
 	Lines        []codeLine
-	Folded       bool // whether some of the lines are hidden at first
+	Folded       bool          // whether some of the lines are hidden at first
+	Difference   template.HTML // see [walk.Stop.Difference]
 
 	// These fields are set only for etcd's code. Tag and Path are as in a [walk.Place], Licenses is the URL of the
 	// folder with etcd's license, and Functions is the URL of the page that lists the functions that ran.
@@ -59,13 +60,6 @@ func (c *code) fold(kinds []walk.LineKind) {
 		c.Lines[i].Shown = kind == walk.Shown
 		c.Lines[i].Gap = kind == walk.Gap
 		c.Folded = c.Folded || kind != walk.Shown
-	}
-}
-
-// introduce puts a sentence in Markdown above the first line of c. It does nothing if either of them is missing.
-func (c *code) introduce(sentence string) {
-	if c != nil && sentence != "" {
-		c.Lines[0].Notes = []note{{HTML: markdown(sentence), Above: true}}
 	}
 }
 

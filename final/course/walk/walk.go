@@ -67,7 +67,7 @@
 // ignores them.
 //
 // The parser for a single page is in parse.go and cue.go, and read.go loads all of the pages. The
-// two kinds of tables are read by bridge.go and functions.go. The code that finds declarations is in source.go,
+// tables are read by bridge.go, functions.go and paths.go. The code that finds declarations is in source.go,
 // excerpt.go chooses the lines to show, and comments.go translates their comments. The tests in
 // final/test/repocheck verify that the names on a page exist, and that its commands print the output that it shows.
 package walk
