@@ -68,13 +68,13 @@ func (s Step) Anchor() string {
 func (s Step) Member() lang.Text {
 	switch {
 	case s.Recording() == "election-leader":
-		return lang.Text{EN: "Winner", ZH: "最終當選的成員"}
+		return lang.Text{EN: "winner", ZH: "最終當選的成員"}
 	case s.Recording() == "election-follower":
-		return lang.Text{EN: "Voter", ZH: "投票的成員"}
+		return lang.Text{EN: "voter", ZH: "投票的成員"}
 	case s.Role == "follower":
-		return lang.Text{EN: "Follower", ZH: "Follower"}
+		return lang.Text{EN: "follower", ZH: "Follower"}
 	}
-	return lang.Text{EN: "Leader", ZH: "Leader"}
+	return lang.Text{EN: "leader", ZH: "Leader"}
 }
 
 var stepReference = regexp.MustCompile(`\bstep (\d+)|第(\d+)步`)
