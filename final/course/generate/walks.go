@@ -34,7 +34,7 @@ var (
 		EN: "<details><summary>Where they are in etcd %s, in %s, and in this project</summary>\n\n| 3.3 | today | this project | note |",
 		ZH: "<details><summary>它們在etcd %s、%s和本專案中的位置</summary>\n\n| 3.3 | 現在 | 本專案 | 說明 |",
 	}
-	structsHeading = lang.Text{EN: "## The structs and their fields", ZH: "## 結構體與欄位"}
+	structsHeading = lang.Text{EN: "## The structs of etcd 3.3 and their fields", ZH: "## etcd 3.3的結構體與欄位"}
 	fieldsHead     = lang.Text{
 		EN: "<details><summary><code>%s</code>, %d fields</summary>\n\n| field in %s | what it is for |",
 		ZH: "<details><summary><code>%s</code>，%d個欄位</summary>\n\n| %s中的欄位 | 作用 |",

@@ -51,6 +51,9 @@
 //
 //	[exits](https://github.com/…/raft.go#L233 "After a failed save, nobody knows what is on the disk.")
 //
+// A link to the file of our own declaration switches to our code. If it comes before any link to a line of etcd,
+// the stop opens with our code.
+//
 // The notes on etcd's functions, and on the methods of its interfaces, are in each chapter's book/functions.tsv.
 // Below a header, each row has four cells with tabs between them: the ID of one of the chapter's walks, a place in
 // the book's etcd, and the note in English and in Traditional Chinese, as inline Markdown without "|".

@@ -44,8 +44,31 @@ function show(versions, name) {
   for (const button of buttons) button.ariaPressed = button.value === versions.dataset.shown;
 }
 
+// visit handles a click on a link in the text, by showing the named version of the section's code.
+// It returns false if the reader wants the whole file in a new tab instead.
+function visit(event, versions, name) {
+  if (event.ctrlKey || event.metaKey) return false;
+  event.preventDefault();
+  event.target.dispatchEvent(new CustomEvent("visit", { bubbles: true }));
+  show(versions, name);
+  return true;
+}
+
 const allVersions = $$(".versions");
-for (const versions of allVersions) show(versions, recall("version"));
+for (const versions of allVersions) {
+  // A link to the file with this project's code shows that version. If such a link comes before any
+  // link into etcd, the text is mainly about our code, so that version is shown first.
+  const section = versions.closest("section");
+  const ourFile = $(".source:not([data-tag]) a", section)?.href.split("#")[0];
+  const links = $$(":scope > :is(p, ol, ul) a", section);
+  const first = links.find(link => link.href === ourFile || lineOf(link));
+  show(versions, recall("version"));
+  if (first && !lineOf(first)) show(versions, "ours");
+
+  for (const link of links.filter(link => link.href === ourFile)) {
+    link.addEventListener("click", event => visit(event, versions, "ours"));
+  }
+}
 
 for (const button of $$(".versions .choice button")) {
   button.onclick = () => {
@@ -98,10 +121,8 @@ for (const [link, line] of lines) {
   line.classList.add("cited");
   link.onfocus = link.onpointerenter = () => point(link);
   link.onclick = event => {
-    if (event.ctrlKey || event.metaKey) return; // The reader wants the whole file in a new tab.
-    event.preventDefault();
-    link.dispatchEvent(new CustomEvent("visit", { bubbles: true }));
-    show(line.closest(".versions"), line.closest("[data-version]").dataset.version);
+    const { version } = line.closest("[data-version]").dataset;
+    if (!visit(event, line.closest(".versions"), version)) return;
     point(link);
     // An entry in the list of functions is about the lines that follow, so leave room for them.
     line.scrollIntoView({ block: link.closest("#functions") ? "start" : "center" });

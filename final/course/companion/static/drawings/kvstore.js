@@ -47,7 +47,8 @@ function layout(states, width, height) {
   const memoryY = height - 40 - boxHeight / 2;
 
   const columns = entries.map(([index, term, command], i) => {
-    const [key, value] = command.replace("+", "").split("=");
+    // The commands "+S2" and "+L2" both add the member S2, as a voter and as a learner.
+    const [key, value] = command.replace(/^\+./, "S").split("=");
     const x = 4 + (sum(shares.slice(0, i)) + shares[i] / 2) * unit;
     const box = { x, width: shares[i] * unit - (wide ? 14 : 3), height: boxHeight };
     return { index, term, command, key, value, box };

@@ -70,6 +70,7 @@ function Channel({ state, channel, y, view, width, wide, isMarked, say }) {
   const line = [source, point(forkX, y), point(isStream ? wire.left : wire.right, y)];
   const motion = !closed && thing(name, { grows: "right" });
   const note = closed ? say("closed") : say(isStream ? "endless" : `post ${name}`);
+  const showsNote = closed || pitch > 72; // In a low row, it would seem to belong to the next one.
 
   return html`
     ${isMarked(name) && html`<rect class="marked" rx="6" ...${band} />`}
@@ -88,7 +89,7 @@ function Channel({ state, channel, y, view, width, wide, isMarked, say }) {
         <${Label} x=${view.queue.right} y=${y - 22} look="end mono soft" text=${channel.sender} />
         <${Label} x=${view.receiverX} y=${y - 22} look="mid mono soft" text=${channel.receiver} />
       </g>
-      <${Label} x=${wireX} y=${y + 21} look="mid axis" text=${note} />
+      <${Label} x=${wireX} y=${y + 21} look="mid axis" text=${showsNote && note} />
     `}
   `;
 }
