@@ -67,6 +67,17 @@ func TestAStopHasThreeVersions(t *testing.T) {
 	b.waitFor(`!$$("#fields .remark").some(note => note.checkVisibility())`)
 }
 
+// A stop whose text begins with our code opens with that code, and its links switch between ours and etcd's.
+func TestAStopShowsTheCodeThatItsTextIsAbout(t *testing.T) {
+	b := newTab(t, pagesWithEtcd(t))
+	b.open("/en/ch03-etcdraft/book/en/3.3.3.md#stop2")
+	b.waitFor(`$("#stop1 [data-shown=book]") && $("#stop2 [data-shown=ours]")`)
+	b.click("#stop2 > p a[href*='v3.3.8']")
+	b.waitFor(`$("#stop2 [data-shown=book]")`)
+	b.click("#stop2 > p a[href$='.go']")
+	b.waitFor(`$("#stop2 [data-shown=ours]")`)
+}
+
 // An entry in a walk's list of functions opens its code, which does not repeat the note. The list has no cue, so
 // the code takes the place of the picture.
 func TestTheListOfFunctionsOpensTheirCode(t *testing.T) {
