@@ -280,7 +280,7 @@ var directoryWords = map[string]lang.Text{
 	"broken":          {EN: "set aside", ZH: "已擱置"},
 	"part":            {EN: "temporary", ZH: "暫存檔"},
 	"restart":         {EN: "A restart finds", ZH: "重新啟動讀到"},
-	"forgets":         {EN: "only {}, although Save has returned", ZH: "只有{}（可是Save已經返回）"},
+	"forgets":         {EN: "{}, although Save has returned", ZH: "{}（可是Save已經返回）"},
 	"no log":          {EN: "no log: a new member", ZH: "沒有日誌：當成新成員"},
 	"nothing":         {EN: "an empty log", ZH: "空的日誌"},
 	"wrong":           {EN: "lost", ZH: "遺失"},

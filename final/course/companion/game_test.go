@@ -17,7 +17,7 @@ func TestPagesLeadToTheGame(t *testing.T) {
 		{"/en/index.json", "Game: Lose a write", `"/en/game?level=read"`},
 		{"/en/ch02-raft/README.md", "<main", `href="/en/game?level=election"`},
 		{"/zh-TW/ch02-raft/book/zh-TW/2.5.1.md", `id="without"`, `href="/zh-TW/game?level=read"`},
-		{"/en/ch06-storage/book/en/6.1.1.md", `id="without"`, "exploit other bugs"},
+		{"/en/ch03-etcdraft/book/en/3.1.3.md", `id="without"`, "exploit other bugs"},
 	} {
 		_, rest, _ := strings.Cut(visit(thesePages(), c.page).Body.String(), c.after)
 		assert.True(t, strings.Contains(rest, c.want), "%s has no %s after %s", c.page, c.want, c.after)

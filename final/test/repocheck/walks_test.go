@@ -64,15 +64,13 @@ func TestWalksNameWhatExists(t *testing.T) {
 }
 
 // This project follows the book «etcd技術內幕». Each of its 65 sections must have a walk, which is a guided reading of
-// the code. BOOK.md must link to each walk, except those that explain a design decision. In addition, every
-// translated file must still have an English original.
+// the code. BOOK.md must link to each walk. In addition, every translated file must still have an English
+// original.
 func TestEverySectionHasAWalk(t *testing.T) {
 	sections := map[string]bool{}
 	for _, w := range walksIn(t, lang.English) {
 		if !w.IsLesson() {
 			sections[w.BookSection()] = true
-		}
-		if !w.IsLesson() && !w.IsWhy() {
 			assert.Contains(t, readFile(t, "ch01-intro/BOOK.md"), "/"+w.ID+".md)")
 		}
 	}

@@ -208,8 +208,8 @@ for (const cell of $$("td:not(:has(*))", article)) {
 }
 
 // A flag must not break after one of its hyphens.
-for (const code of $$(".lesson p code")) {
-  if (code.textContent.startsWith("--")) code.style.whiteSpace = "nowrap";
+for (const code of $$("article :is(p, li) code")) {
+  if (/^--[\w-]{1,30}$/.test(code.textContent)) code.style.whiteSpace = "nowrap";
 }
 
 // Focus the article so that PageDown scrolls it.
