@@ -37,6 +37,19 @@ func TestSteppingThroughAPath(t *testing.T) {
 	assert.Zero(t, b.overflow())
 }
 
+// Even without etcd's source, the search finds the note on a step, and the diagram leads to the other steps.
+func TestTheSearchLeadsIntoAPath(t *testing.T) {
+	b := newTab(t, pages)
+	b.open("/en/contents")
+	b.press("/leader has guessed right")
+	b.waitFor(`$("#finder a[href*='paths/election'][href$='#step27']")`)
+	eval[any](b, `$("#finder a[href*='paths/election']").click()`)
+	b.waitFor(`$(".diagram [href='#step27'] .marked")`)
+
+	b.click(".diagram [href='#step4']")
+	b.waitFor(`$("#step4.here")`)
+}
+
 // TestPicturesOfThePaths draws the diagram of each path without etcd's source, and compares it with the saved file.
 func TestPicturesOfThePaths(t *testing.T) {
 	paths, err := walk.ReadPaths(project)

@@ -52,7 +52,7 @@ func TestTheSite(t *testing.T) {
 		TestTheHandleDragsACompaction, TestPresentationModeShowsOnlyThePicture, TestAWalkCanBeReadWithoutJavaScript,
 		TestTheContentsMarkTheCurrentAndTheFinishedPages, TestTheContentsAreAPageWithoutJavaScript,
 		TestWinningTheFirstAndTheLastLevel, TestLinksToSolutions, TestTheGameLeadsToThePlayground,
-		TestTheTopBarLeadsToEveryLesson,
+		TestTheTopBarLeadsToEveryLesson, TestTheSearchLeadsIntoAPath,
 		TestBuildsWithAndWithoutABugShareAPage,
 	} {
 		t.Run(path.Ext(runtime.FuncForPC(reflect.ValueOf(test).Pointer()).Name())[1:], test)
