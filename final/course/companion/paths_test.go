@@ -24,7 +24,7 @@ func TestAPathCanBeReadWithoutEtcdsSource(t *testing.T) {
 	_, step, _ := strings.Cut(visit(pages, "/en/final/course/paths/put.md").Body.String(), `id="step31"`)
 	step, _, _ = strings.Cut(step, "</section>")
 	words := strings.Join(strings.Fields(textOf(step)), " ")
-	assert.Contains(t, words, "leader · goroutine fifo.run, from step 30 through pendings")
+	assert.Contains(t, words, "leader · goroutine fifo.run, from step 30, via pendings")
 	assert.Contains(t, words, "Runs the queued jobs")
 	assert.Contains(t, step, `href="https://github.com/etcd-io/etcd/blob/v3.3.8/pkg/schedule/schedule.go#L157"`)
 	assert.Contains(t, step, `href="/en/ch07-server/book/en/7.3.3b.md"`)

@@ -25,7 +25,7 @@ type Path struct {
 var PathLegend = lang.Text{
 	EN: "In the diagram, each row is a goroutine, each number a step, and each arrow a channel, a queue or a message. " +
 		"The notes call `raftNode.start` the raft loop. Goroutines run concurrently, so this is one possible order.",
-	ZH: "圖中每一行是一個goroutine，數字是步驟，箭頭是channel、佇列或訊息。下文的「raft迴圈」指`raftNode.start`那一行。" +
+	ZH: "圖中每一行是一個goroutine，數字是步驟，箭頭是channel、佇列或訊息。下文的「raft迴圈」指`raftNode.start`啟動的goroutine。" +
 		"各個goroutine同時執行，這只是其中一種可能的順序。",
 }
 
@@ -105,7 +105,7 @@ func (p Path) Handoff(s Step, l lang.Language) string {
 	case "go":
 		how = lang.Text{EN: ", started in step %d", ZH: "，在第%d步啟動"}.With(s.From)
 	default:
-		how = lang.Text{EN: ", from step %d through `%s`", ZH: "，上接第%d步（經`%s`）"}.With(s.From, s.Via)
+		how = lang.Text{EN: ", from step %d, via `%s`", ZH: "，上接第%d步（經`%s`）"}.With(s.From, s.Via)
 	}
 	return fmt.Sprintf("**%s** · goroutine `%s`%s", s.Member().In(l), s.Goroutine, how.In(l))
 }
