@@ -36,6 +36,16 @@ func TestTheSearchIndexHasEveryKindOfEntry(t *testing.T) {
 	}
 }
 
+// If a walk is renamed, its keywords must not silently drop out of the search.
+func TestAllKeywordsAreInTheSearchIndex(t *testing.T) {
+	var index []entry
+	require.NoError(t, json.Unmarshal(visit(thesePages(), "/en/index.json").Body.Bytes(), &index))
+	for id, words := range keywords {
+		found := slices.ContainsFunc(index, func(e entry) bool { return strings.HasSuffix(e.Keywords, words.EN) })
+		assert.True(t, found, "there is no walk or path %q", id)
+	}
+}
+
 // Without etcd's source, the search must still lead to etcd's files.
 func TestTheSearchListsEtcdsFilesWithoutTheSource(t *testing.T) {
 	assert.Contains(t, visit(thesePages(), "/en/source.json").Body.String(),

@@ -114,7 +114,8 @@ function point(link) {
   const box = line.closest(".listings");
   const top = line.getBoundingClientRect().top - box.getBoundingClientRect().top;
   const isInView = box.clientHeight / 10 < top && top < box.clientHeight / 2;
-  if (!isInView) box.scrollTo({ top: box.scrollTop + top - box.clientHeight * 0.45 });
+  const justAboveMiddle = box.clientHeight * 0.45;
+  if (!isInView) box.scrollTo({ top: box.scrollTop + top - justAboveMiddle });
 }
 
 for (const [link, line] of lines) {

@@ -2,9 +2,13 @@
 // by a section's number, by a file's name, or by a declaration's name. Each function returns the
 // best entry first. ranking.js combines the results with those of the full-text search.
 
+// A single digit is a chapter's number only before 章 or 课, or at the end of the query.
+const chapter = /[\d一二三四五六七八九](?= ?[章课課]|\.?$)/.source;
+const section = /\d(?:\.\d+)+(?:[a-z]\b)?/.source;
+const prefix = /(?:[§第原书書中 ]|ch(?:apter)?|section|lesson|book)*0?/.source;
+
 // This captures the number in queries such as "6.2.1c", "§6.2 watcher", "第6章" and "chapter 6".
-export const sectionNumber =
-  /^(?:[§第原书書中 ]|ch(?:apter)?|section|lesson|book)*0?(\d(?:\.\d+)+(?:[a-z]\b)?|[\d一二三四五六七八九](?= ?[章课課]|\.?$))[ 章课課小节節]*/i;
+export const sectionNumber = new RegExp(`^${prefix}(${section}|${chapter})[ 章课課小节節]*`, "i");
 
 // This captures the file's name and the line in "raft.go", "raft/raft.go:911" and "raft.go第911行".
 export const fileAndLine = /[\w./@+-]*?([\w.-]+\.(?:go|proto))\b(?:[ :#L第]+(\d+)行?)?/;
@@ -16,7 +20,7 @@ export function findSections(entries, query) {
   if (!typed) return [];
 
   const number = String("一二三四五六七八九".indexOf(typed) + 1 || typed);
-  const within = section => entries.filter(entry => entry.walk?.startsWith(section));
+  const within = start => entries.filter(entry => entry.walk?.startsWith(start));
   const parent = number.replace(/(?<=\.\d)(\.\d+|[a-z])$/, "");
   return within(number).length > 0 ? within(number) : within(parent);
 }
@@ -47,10 +51,11 @@ export function findFiles(entries, query) {
 // findNames returns etcd's declarations that the query names, in any case. Packages and receivers
 // only affect the order, because the reader may have copied a call such as "r.bcastAppend()".
 export function findNames(entries, query) {
-  // Leave out the arguments, the suffix of a closure, and words that say what kind of name it is.
-  const decoration =
-    /(?<=\w)(\(|\.func\d).*|\b(func|type|const) | (struct|interface)\b.*|函[数數式]|方法|[结結][构構].?|接口|字段|常量/g;
-  const code = query.replace(decoration, "").trim();
+  const code = query
+    .replace(/\b(func|type|const) | (struct|interface)\b.*/g, "") // Go's keywords
+    .replace(/(?<=\w)(\(|\.func\d).*/, "") // the arguments, or the suffix of a closure
+    .replace(/函[数數式]|方法|[结結][构構].?|接口|字段|常量/g, "") // "function", "field" and so on
+    .trim();
   const qualifiers = wordsOf(code);
   const name = qualifiers.pop();
 
