@@ -216,6 +216,14 @@ func TestASlowEntryIsLogged(t *testing.T) {
 			cfg := config(t.TempDir())
 			cfg.WarningApplyDuration = limit
 			cfg.Logger = slog.New(slog.NewTextHandler(&log, nil))
+
+			// Slow the put down. The clock of Windows is coarse, so a fast entry can seem to take no time.
+			cfg.Hop = func(step hop.Step, _ hop.IDs) {
+				if step == hop.Stored {
+					time.Sleep(time.Millisecond)
+				}
+			}
+
 			s := started(t, cfg)
 			put(t, s, "a", "1")
 			s.Stop() // so that nothing writes to the log while the test reads it
