@@ -143,10 +143,14 @@ func (m *member) streaming(o *member) bool {
 	return p.msgAppV2Writer.open() && p.writer.open()
 }
 
+// stopAll stops the members at the end of a test in virtual time. It then waits for net/http, whose server
+// pauses before it closes a connection on which a request was cut short. The clock stops when the test
+// returns, so synctest would otherwise report that pause as a leak.
 func stopAll(members ...*member) {
 	for _, m := range members {
 		m.stop()
 	}
+	time.Sleep(time.Second)
 }
 
 // Process records messages.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"regexp"
 	"strings"
 	"sync"
 )
@@ -137,3 +138,9 @@ func (p *Process) CloseAfter(t T) {
 		p.Close()
 	})
 }
+
+// JSONError matches a field of an HTTP response that holds an error from package encoding/json. The
+// wording of such an error depends on the version of Go that built the server. A comparison with etcd
+// should therefore keep only the two groups: the name of the field, and the kind of error.
+var JSONError = regexp.MustCompile(`"(error|message)":"[^"]*` +
+	`(illegal base64|cannot unmarshal|invalid character|unexpected end)(?:[^"\\]|\\.)*"`)

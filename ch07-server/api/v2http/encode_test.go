@@ -2,6 +2,7 @@ package v2http
 
 import (
 	"testing"
+	"unicode/utf8"
 
 	"github.com/stretchr/testify/require"
 
@@ -31,14 +32,23 @@ func TestAnEncodedEventHidesWhatIsInternal(t *testing.T) {
 // The map gives, for each value, the bytes that etcd 3.4.23 sends for it.
 func TestValuesAreEscapedAsInEtcd(t *testing.T) {
 	for value, want := range map[string]string{
-		"\b":           `\u0008`,
-		"\f":           `\u000c`,
-		`\b\f`:         `\\b\\f`,
-		"\\\b":         `\\\u0008`,
-		"\x00\n\t\"":   `\u0000\n\t\"`,
-		"<&\u2028\xff": `\u003c\u0026\u2028\ufffd`,
+		"\b":         `\u0008`,
+		"\f":         `\u000c`,
+		`\b\f`:       `\\b\\f`,
+		"\\\b":       `\\\u0008`,
+		"\x00\n\t\"": `\u0000\n\t\"`,
+		"<&\u2028":   `\u003c\u0026\u2028`,
 	} {
 		e := &v2store.Event{Action: "get", Node: &v2store.NodeExtern{Value: &value}}
 		require.Equal(t, `{"action":"get","node":{"value":"`+want+`"}}`+"\n", string(encodeEvent(e)))
 	}
+}
+
+// As in etcd, each byte that is not valid UTF-8 becomes U+FFFD. Whether that character is escaped depends on
+// the version of Go.
+func TestInvalidUTF8IsReplaced(t *testing.T) {
+	e := &v2store.Event{Action: "get", Node: &v2store.NodeExtern{Value: new("a\xff\xfe")}}
+	body := encodeEvent(e)
+	require.True(t, utf8.Valid(body))
+	require.JSONEq(t, `{"action":"get","node":{"value":"a\ufffd\ufffd"}}`, string(body))
 }

@@ -124,8 +124,9 @@ func (c *Cluster) names() []string {
 // Close stops all members.
 //
 // Package net/http keeps dialing after a request has been canceled, and on a link that is cut the
-// dial lasts until its timeout. A test in virtual time should therefore sleep after Close, because
-// its clock stops as soon as the test returns.
+// dial lasts until its timeout. Its server also pauses before it closes a connection on which a
+// request was cut short. A test in virtual time should therefore sleep after Close, because its clock
+// stops as soon as the test returns.
 func (c *Cluster) Close() {
 	for _, name := range c.names() {
 		c.Stop(name)

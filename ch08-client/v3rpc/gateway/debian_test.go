@@ -91,13 +91,15 @@ func ask(t *testing.T, address string, x exchange) answer {
 		body, err = io.ReadAll(resp.Body)
 		require.NoErrorf(t, err, "%+v", x)
 	}
-	return answer{resp.StatusCode, resp.Header.Get("Content-Type"), resp.Header.Get("Grpc-Metadata-Content-Type"),
-		variableNumbers.ReplaceAllString(string(body), `"$1":$2#`)}
+
+	text := variableNumbers.ReplaceAllString(string(body), `"$1":$2#`)
+	text = testenv.JSONError.ReplaceAllString(text, `"$1":"$2"`)
+	return answer{resp.StatusCode, resp.Header.Get("Content-Type"), resp.Header.Get("Grpc-Metadata-Content-Type"), text}
 }
 
 // TestResponsesMatchDebiansGateway sends the same requests to the gateway of Debian's etcd and to ours,
 // which runs in front of a second instance of Debian's etcd. The status, the content type and every byte
-// of the body have to be equal.
+// of the body have to be equal, except for the wording of errors that come from Go.
 func TestResponsesMatchDebiansGateway(t *testing.T) {
 	reference := debian(t)
 	ours := startGateway(t, debian(t))

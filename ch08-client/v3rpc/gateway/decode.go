@@ -14,7 +14,7 @@ import (
 const maxDepth = 1000
 
 // decodeMessage sets the fields of m from a JSON object. It returns errors from encoding/json
-// unchanged, so that clients see the same text as they do with etcd 3.4.
+// unchanged, as etcd 3.4 does, so their wording depends on the version of Go.
 func decodeMessage(text value, m protoreflect.Message, depth int) error {
 	if depth > maxDepth {
 		return fmt.Errorf("messages nest more than %d deep", maxDepth)

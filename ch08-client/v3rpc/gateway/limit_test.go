@@ -58,6 +58,7 @@ func withLimits(t *testing.T, maxConns int, test func(*limited)) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		quiet, cluster := slog.New(slog.DiscardHandler), servertest.New()
+		defer time.Sleep(time.Second) // see servertest.Cluster.Close
 		defer cluster.Close()
 		cfg := cluster.Config(dir, "m1", "m1")
 		tokens, err := auth.NewTokenProvider("simple", time.Minute)

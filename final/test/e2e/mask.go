@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"insideetcd/ch01-intro/support/testenv"
 )
 
 // A Mask hides the parts of a transcript that would differ between any two servers. To make sure that
@@ -154,6 +156,9 @@ var fieldMasks = []fieldMask{
 	// These mask HTTP headers.
 	replace("http-raft", `(?m)^X-Raft-(Index|Term): \d+`, "X-Raft-$1: <raft>", "X-Raft-"),
 	replace("http-date", `(?m)^(Date|date): .*$`, "$1: <time>", "Date: ", "date: "),
+
+	// This masks the part of an error that depends on the version of Go.
+	replace("json-error", testenv.JSONError.String(), `"$1":"$2 <details>"`, `"message":"`),
 }
 
 // replace returns a mask that replaces matches of pattern, but only in lines that contain one of words.

@@ -87,6 +87,8 @@ func TestMasksHideWhatDiffersBetweenServers(t *testing.T) {
 			"Modified-Index: 5\nTTL: <ttl>\nIndex: 6\nTTL: 0\n"},
 		{"HTTP", "HTTP/1.1 200 OK\r\nDate: Sun, 22 Nov 2026 17:35:39 GMT\nX-Etcd-Cluster-Id: ddcdf4f4fbba999b\n",
 			"HTTP/1.1 200 OK\r\nDate: <time>\nX-Etcd-Cluster-Id: <cluster>\n"},
+		{"an error of encoding/json", `{"error":"etcdserver: no leader","message":"invalid character '\"' after x","code":3}`,
+			`{"error":"etcdserver: no leader","message":"invalid character <details>","code":3}`},
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
