@@ -3,7 +3,6 @@ package raftexample
 import (
 	"context"
 	"fmt"
-	"io"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
@@ -16,6 +15,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"insideetcd/ch01-intro/support/memnet"
 	"insideetcd/ch02-raft/sim"
 	"insideetcd/ch03-etcdraft/raft"
 	pb "insideetcd/ch03-etcdraft/raftpb"
@@ -326,61 +326,63 @@ func TestConfigErrorsSayWhatToDo(t *testing.T) {
 	require.ErrorContains(t, err, "Commit is 9, the log ends at 0")
 }
 
-// Three members communicate over real sockets. One of them is stopped, misses some entries, and must get
-// a snapshot when it comes back.
+// Three members communicate over HTTP. One of them is stopped, misses some entries, and must get a snapshot
+// when it comes back.
 func TestHTTPTransport(t *testing.T) {
-	lg := slog.New(slog.DiscardHandler)
-	peers, transports, logs := map[uint64]string{}, map[uint64]*HTTPTransport{}, map[uint64]*MemoryLog{}
-	handlers := map[uint64]http.Handler{}
-	var mu sync.Mutex
-	for id := uint64(1); id <= 3; id++ {
-		listener := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			mu.Lock()
-			h := handlers[id]
-			mu.Unlock()
-			h.ServeHTTP(w, r)
-		}))
-		defer listener.Close()
-		peers[id], logs[id] = listener.URL, NewMemoryLog()
-		handlers[id] = http.NotFoundHandler()
-	}
-	start := func(id uint64) *Server {
-		transports[id] = NewHTTPTransport(lg, nil)
-		server, err := Start(Config{
-			ID: id, Peers: peers, Log: logs[id], Transport: transports[id], Tick: 10 * time.Millisecond,
-			RequestTimeout: time.Second, SnapCount: 20, CatchUpEntries: 5, Logger: lg, raftLog: raft.DiscardLogger(),
-		})
-		require.NoError(t, err)
-		mu.Lock()
-		handlers[id] = transports[id].Handler()
-		mu.Unlock()
-		return server
-	}
-	one, two, three := start(1), start(2), start(3)
-	defer one.Stop()
-	defer two.Stop()
-	put := func(s *Server, val string) func() bool {
-		return func() bool { _, err := s.Put(t.Context(), "a", val); return err == nil }
-	}
-	require.Eventually(t, put(one, "0"), 20*time.Second, time.Millisecond)
-	three.Stop()
-	for i := range 60 {
-		require.Eventually(t, put(two, fmt.Sprint(i)), 20*time.Second, time.Millisecond)
-	}
-	three = start(3)
-	defer three.Stop()
-	require.Eventually(t, func() bool {
-		r, err := three.Get(t.Context(), "a")
-		return err == nil && r.Value == "59"
-	}, 20*time.Second, time.Millisecond)
-	status, err := three.Status(t.Context())
-	require.NoError(t, err)
-	require.Greater(t, status.Snapshot, uint64(20))
+	synctest.Test(t, func(t *testing.T) {
+		lg, network := slog.New(slog.DiscardHandler), memnet.New()
+		peers := map[uint64]string{1: "http://m1:80", 2: "http://m2:80", 3: "http://m3:80"}
+		logs := map[uint64]*MemoryLog{1: NewMemoryLog(), 2: NewMemoryLog(), 3: NewMemoryLog()}
+		start := func(id uint64) (server *Server, stop func()) {
+			name := fmt.Sprint("m", id)
+			transport := NewHTTPTransport(lg, &http.Transport{DialContext: network.Host(name).DialContext})
+			server, err := Start(Config{
+				ID: id, Peers: peers, Log: logs[id], Transport: transport,
+				SnapCount: 20, CatchUpEntries: 5, Logger: lg, raftLog: raft.DiscardLogger(),
+			})
+			require.NoError(t, err)
 
-	// The transport must also refuse a body that is not a raft message.
-	resp, err := http.Post(peers[1]+raftPath, "", strings.NewReader("garbage"))
-	require.NoError(t, err)
-	text, _ := io.ReadAll(resp.Body)
-	require.Equal(t, http.StatusBadRequest, resp.StatusCode)
-	require.Contains(t, string(text), "not a raft message")
+			l, err := network.Host(name).Listen(name + ":80")
+			require.NoError(t, err)
+			port := &http.Server{Handler: transport.Handler()}
+			go port.Serve(l)
+			return server, func() {
+				server.Stop()
+				port.Close()
+			}
+		}
+
+		const electionTime = 20 * time.Second // long enough for several split votes
+		one, stopOne := start(1)
+		defer stopOne()
+		_, stopTwo := start(2)
+		defer stopTwo()
+		_, stopThree := start(3)
+		time.Sleep(electionTime)
+
+		stopThree()
+		time.Sleep(electionTime)
+		for i := range 60 {
+			_, err := one.Put(t.Context(), "a", fmt.Sprint(i))
+			require.NoError(t, err)
+		}
+
+		three, stopThree := start(3)
+		defer stopThree()
+		time.Sleep(time.Second)
+		r, err := three.Get(t.Context(), "a")
+		require.NoError(t, err)
+		require.Equal(t, "59", r.Value)
+		status, err := three.Status(t.Context())
+		require.NoError(t, err)
+		require.Greater(t, status.Snapshot, uint64(20))
+	})
+}
+
+func TestHTTPTransportRefusesGarbage(t *testing.T) {
+	request := httptest.NewRequest(http.MethodPost, raftPath, strings.NewReader("garbage"))
+	response := httptest.NewRecorder()
+	NewHTTPTransport(nil, nil).Handler().ServeHTTP(response, request)
+	require.Equal(t, http.StatusBadRequest, response.Code)
+	require.Contains(t, response.Body.String(), "not a raft message")
 }

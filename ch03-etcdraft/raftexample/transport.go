@@ -56,6 +56,9 @@ const (
 //
 //	Send ──▶ peer.queue ──▶ one goroutine per member ──▶ POST ──▶ Handler ──▶ Raft.Process
 //	    └──▶ a MsgSnap gets its own goroutine, so that heartbeats do not wait behind it
+//
+// Each POST waits for the response to the previous one, so [Config.Tick] must be well above the round-trip
+// time. Otherwise heartbeats fill the queue, and requests time out behind them.
 type HTTPTransport struct {
 	lg     *slog.Logger
 	client *http.Client

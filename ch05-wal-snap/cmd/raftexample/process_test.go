@@ -80,7 +80,7 @@ func (c *cluster) start(id int) {
 	c.processes[id] = testenv.Launch(c.t, &testenv.Process{
 		Binary: os.Args[0],
 		Args: []string{"-id", fmt.Sprint(id), "-cluster", members[1:], "-dir", filepath.Join(c.dir, fmt.Sprint(id)),
-			"-snap-count", "50", "-tick", "20ms", "-timeout", "2s", "-trace-file", c.traceFile(id)},
+			"-snap-count", "50", "-timeout", "2s", "-trace-file", c.traceFile(id)},
 		Environ:     []string{runMember + "=1"},
 		ReadyWithin: time.Minute,
 	})
