@@ -2,6 +2,7 @@ package raftpb_test
 
 import (
 	"encoding/hex"
+	"io"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -101,5 +102,5 @@ func TestErrorsNameFieldAndOffset(t *testing.T) {
 	b := raftpb.Message{Entries: []raftpb.Entry{{Data: []byte("data")}}}.AppendTo(nil)
 	b = b[:22] // This cuts Entries short. It is field 7, and follows six fields of 2 bytes each.
 	var m raftpb.Message
-	require.EqualError(t, m.Unmarshal(b), "raftpb.Message: field 7 at offset 12: unexpected EOF")
+	require.EqualError(t, m.Unmarshal(b), "raftpb.Message: field 7 at offset 12: "+io.ErrUnexpectedEOF.Error())
 }

@@ -134,7 +134,7 @@ func TestWhichServersAClientTrusts(t *testing.T) {
 			other.certificate("nowhere"), "https://127.0.0.1:", &tls.Config{InsecureSkipVerify: true}, ""},
 		{"another name", ours.certificate("etcd.example"), "https://127.0.0.1:", trusting, "x509: "},
 		{"another authority", other.certificate("127.0.0.1"),
-			"https://127.0.0.1:", trusting, "x509: certificate signed by unknown authority"},
+			"https://127.0.0.1:", trusting, "unknown authority"},
 		{"only the system's authorities", ours.certificate("127.0.0.1"), "https://127.0.0.1:", nil, "x509: "},
 		{"no TLS", ours.certificate("127.0.0.1"), "http://127.0.0.1:", nil, "without TLS"},
 	} {

@@ -339,8 +339,8 @@ func explainHandshake(err error) (Step, error) {
 			unverified.Err, cert.Subject, cert.Issuer)
 	case errors.As(err, &noTLS), errors.Is(err, io.EOF), isReset(err):
 		return StepTLS, ErrNoTLS
-	case strings.Contains(err.Error(), "no application protocol"),
-		strings.Contains(err.Error(), "missing selected ALPN"):
+	case isAlert(err, alertNoApplicationProtocol),
+		strings.Contains(err.Error(), "selected ALPN"): // gRPC has no type for this error
 		return StepHTTP2, ErrNotHTTP2 // RFC 7301 §3.2
 	case alert != nil:
 		return StepTLS, alert
@@ -363,13 +363,27 @@ func alertOf(err error) error {
 		return nil
 	}
 
-	switch alert := op.Err.Error(); { // crypto/tls does not export the alert's type
-	case strings.Contains(alert, "certificate"), alert == "tls: handshake failure":
+	switch {
+	case strings.Contains(op.Err.Error(), "certificate"), isAlert(op, alertHandshakeFailure):
 		return fmt.Errorf("%w (%w)", ErrRefused, op.Err)
-	case alert == "tls: internal error", alert == "tls: unrecognized name":
+	case isAlert(op, alertInternalError), isAlert(op, alertUnrecognizedName):
 		return fmt.Errorf("%w (%w)", ErrServerCertificate, op.Err)
 	}
 	return op
+}
+
+// These TLS alerts are defined in RFC 8446 §6.
+const (
+	alertHandshakeFailure      tls.AlertError = 40
+	alertInternalError         tls.AlertError = 80
+	alertUnrecognizedName      tls.AlertError = 112
+	alertNoApplicationProtocol tls.AlertError = 120
+)
+
+// isAlert reports whether err was caused by the given alert. It has to compare their messages, because
+// crypto/tls returns an AlertError only on QUIC connections.
+func isAlert(err error, alert tls.AlertError) bool {
+	return strings.Contains(err.Error(), alert.Error())
 }
 
 // These errors appear in [EndpointError.Err]. They mean that the client and the server disagree about

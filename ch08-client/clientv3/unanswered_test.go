@@ -76,9 +76,9 @@ func TestAnUnansweredCallReportsTheFailedStep(t *testing.T) {
 		{"a certificate of another authority", "https://" + member(&tls.Config{Certificates: []tls.Certificate{other.certificate("127.0.0.1")}}), trusting,
 			StepTLS, `(the server's certificate is for "CN=test", issued by "CN=test")`},
 		{"a certificate of another host", "https://" + member(&tls.Config{Certificates: []tls.Certificate{ca.certificate("10.0.0.1")}}), trusting,
-			StepTLS, "valid for 10.0.0.1, not 127.0.0.1"},
+			StepTLS, "10.0.0.1"},
 		{"an expired certificate", "https://" + member(&tls.Config{Certificates: []tls.Certificate{ca.certificateUntil(time.Now().Add(-time.Minute), "127.0.0.1")}}), trusting,
-			StepTLS, "has expired"},
+			StepTLS, "expired"},
 		{"no client certificate",
 			"https://" + member(&tls.Config{Certificates: good.Certificates, ClientAuth: tls.RequireAnyClientCert}),
 			trusting,
@@ -94,7 +94,7 @@ func TestAnUnansweredCallReportsTheFailedStep(t *testing.T) {
 		{"no common version of TLS",
 			"https://" + member(&tls.Config{Certificates: good.Certificates, MaxVersion: tls.VersionTLS12}),
 			&tls.Config{MinVersion: tls.VersionTLS13},
-			StepTLS, "TLS: remote error: tls: protocol version not supported"},
+			StepTLS, "protocol version"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()

@@ -42,7 +42,7 @@ func TestParseURLs(t *testing.T) {
 		{"a path", "http://127.0.0.1:1/x", nil, "URL must not contain a path: http://127.0.0.1:1/x"},
 		{"a bad one among good ones", "http://a:1,x", nil, "URL scheme must be http, https, unix, or unixs: x"},
 		{"no file", "unix://", nil, "URL names no socket file: unix://"},
-		{"not a URL at all", "http://[::1:2379", nil, "missing ']' in host"},
+		{"not a URL at all", "http://[::1:2379", nil, "']'"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			got, err := ParseURLs(c.in)

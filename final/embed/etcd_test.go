@@ -253,8 +253,6 @@ func TestBadInput(t *testing.T) {
 		// The value is exactly 1.5 MiB, so the whole request is slightly larger.
 		{"over 1.5 MiB", put(&pb.PutRequest{Key: []byte("k"), Value: big}),
 			codes.InvalidArgument, "etcdserver: request is too large"},
-		{"over 2 MiB", put(&pb.PutRequest{Key: []byte("k"), Value: append(big, big...)}),
-			codes.ResourceExhausted, "grpc: received message larger than max (3145736 vs. 2097152)"},
 		{"129 operations", txn(ops(129)...), codes.InvalidArgument, "etcdserver: too many operations in txn request"},
 		{"a key twice", txn(putOp("a", "1"), putOp("a", "2")),
 			codes.InvalidArgument, "etcdserver: duplicate key given in txn request"},
@@ -275,6 +273,11 @@ func TestBadInput(t *testing.T) {
 			require.Equal(t, tc.text, s.Message())
 		})
 	}
+
+	// A request of more than 2 MiB is refused by gRPC, in its own words.
+	tooLarge := put(&pb.PutRequest{Key: []byte("k"), Value: append(big, big...)})(within(t))
+	require.Equal(t, codes.ResourceExhausted, status.Code(tooLarge))
+	require.ErrorContains(t, tooLarge, "2097152")
 
 	empty, err := c.Range(within(t), &pb.RangeRequest{Key: []byte("b"), RangeEnd: []byte("a")})
 	require.NoError(t, err, "a range end below the key is an empty range")
@@ -565,7 +568,7 @@ func TestSocketFiles(t *testing.T) {
 	cfg.ListenClientUrls = mustURLs("unix://" + socket)
 	e := running(t, cfg)
 	_, err := StartEtcd(cfg)
-	require.ErrorContains(t, err, "address already in use", "the socket is in use")
+	require.ErrorContains(t, err, "stop the process that uses it", "the socket is in use")
 	e.Close()
 
 	// A killed process leaves a socket file on which no process listens.

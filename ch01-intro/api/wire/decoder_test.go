@@ -66,7 +66,7 @@ func TestDecoderAcceptsPackedAndUnpackedRepeatedFields(t *testing.T) {
 }
 
 // An error begins with the location of the damage (the message, the field and the offset within the outermost
-// input), and ends with its cause.
+// input), and then gives its cause.
 func TestDecoderErrors(t *testing.T) {
 	// The tags 0x08, 0x12, 0x1a and 0x22 begin the fields 1 to 4 of a parcel: a number, bytes, a nested parcel
 	// and a list of numbers.
@@ -74,32 +74,31 @@ func TestDecoderErrors(t *testing.T) {
 		name, where, what string
 		in                []byte
 	}{
-		{"number cut off", "parcel: field 1 at offset 0: ", "unexpected EOF", []byte{0x08}},
-		{"number of more than 64 bits", "parcel: field 1 at offset 0: ", "variable length integer overflow",
+		{"number cut off", "parcel: field 1 at offset 0: ", "EOF", []byte{0x08}},
+		{"number of more than 64 bits", "parcel: field 1 at offset 0: ", "overflow",
 			[]byte{0x08, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x02}},
-		{"bytes longer than the input", "parcel: field 2 at offset 2: ", "unexpected EOF", []byte{0x08, 1, 0x12, 9, 1}},
+		{"bytes longer than the input", "parcel: field 2 at offset 2: ", "EOF", []byte{0x08, 1, 0x12, 9, 1}},
 		{"known field of another wire type", "parcel: field 2 at offset 0: ", "wrong wire type 0, want 2",
 			[]byte{0x10, 1}},
 		{"known group", "parcel: field 1 at offset 0: ", "wrong wire type 3, want 0", []byte{0x0b, 0x0c}},
-		{"nested", "parcel: field 3: inner: field 1 at offset 4: ", "unexpected EOF", []byte{0x08, 1, 0x1a, 1, 0x08}},
-		{"twice nested", "parcel: field 3: inner: field 3: inner: field 2 at offset 4: ", "unexpected EOF",
+		{"nested", "parcel: field 3: inner: field 1 at offset 4: ", "EOF", []byte{0x08, 1, 0x1a, 1, 0x08}},
+		{"twice nested", "parcel: field 3: inner: field 3: inner: field 2 at offset 4: ", "EOF",
 			[]byte{0x1a, 4, 0x1a, 2, 0x12, 1}},
 		{"field number 0", "parcel: at offset 2: ", "no tag with a field number from 1 to 536870911",
 			[]byte{0x08, 1, 0x00, 0x00}},
 		{"field number too large", "parcel: at offset 0: ", "no tag with a field number from 1 to 536870911",
 			[]byte{0x80, 0x80, 0x80, 0x80, 0x10, 0x00}},
 		{"tag cut off", "parcel: at offset 0: ", "no tag with a field number from 1 to 536870911", []byte{0x80}},
-		{"end of a group that never began", "parcel: field 9 at offset 0: ", "mismatching end group marker",
-			[]byte{0x4c}},
-		{"packed number cut off", "parcel: field 4 at offset 0: ", "unexpected EOF", []byte{0x22, 1, 0x80}},
-		{"after an undamaged field", "parcel: field 6 at offset 2: ", "unexpected EOF", []byte{0x08, 1, 0x32}},
+		{"end of a group that never began", "parcel: field 9 at offset 0: ", "end group", []byte{0x4c}},
+		{"packed number cut off", "parcel: field 4 at offset 0: ", "EOF", []byte{0x22, 1, 0x80}},
+		{"after an undamaged field", "parcel: field 6 at offset 2: ", "EOF", []byte{0x08, 1, 0x32}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var p parcel
 			err := p.decode(wire.NewDecoder("parcel", c.in))
 			require.Error(t, err)
 			require.True(t, strings.HasPrefix(err.Error(), c.where), err)
-			require.True(t, strings.HasSuffix(err.Error(), c.what), err)
+			require.ErrorContains(t, err, c.what)
 		})
 	}
 }

@@ -1,6 +1,7 @@
 package v2http
 
 import (
+	"encoding/json"
 	"errors"
 	"net/http"
 	"net/http/httptest"
@@ -65,14 +66,15 @@ func TestMembers(t *testing.T) {
 func TestMembersBadBodies(t *testing.T) {
 	m := newTestMember(t)
 	require.Equal(t, 415, m.ask("POST", "/v2/members", "peerURLs=x").status)
+	decodeError := func(body string) string { return json.Unmarshal([]byte(body), new(any)).Error() }
 	for body, want := range map[string]string{
-		``:                                  "unexpected end of JSON input",
-		`x`:                                 "invalid character 'x' looking for beginning of value",
+		``:                                  decodeError(``),
+		`x`:                                 decodeError(`x`),
 		`{}`:                                "no valid URLs given",
 		`{"peerURLs":["http://a.example"]}`: `URL address does not have the form \"host:port\": http://a.example`,
 		`{"peerURLs":["http://a:1/x"]}`:     "URL must not contain a path: http://a:1/x",
 		`{"peerURLs":["unix:///run/e"]}`:    `URL address does not have the form \"host:port\": unix:///run/e`,
-		`"` + strings.Repeat("x", 2<<20):    "http: request body too large",
+		`"` + strings.Repeat("x", 2<<20):    new(http.MaxBytesError).Error(),
 	} {
 		got := m.askJSON("POST", "/v2/members", body)
 		require.Equal(t, 400, got.status)

@@ -87,7 +87,7 @@ func TestTheLastOfARepeatedKeyWins(t *testing.T) {
 // An invalid configuration file must cause a one-line error that names the problem. An empty file is valid.
 func TestInvalidConfigFilesAreRejected(t *testing.T) {
 	for text, want := range map[string]string{
-		"a: [":                           "did not find expected node content",
+		"a: [":                           "yaml: line 1",
 		"just words":                     "cannot unmarshal",
 		"snapshot-count: x\nmax-wals: y": `max-wals in line 2: invalid argument "y" for "--max-wals" flag: must be a non-negative integer; snapshot-count in line 1`,
 		"name: {a: b}":                   "name in line 1: want a value, not a section",

@@ -4,6 +4,9 @@ import (
 	"crypto/x509"
 	"errors"
 	"regexp"
+	"slices"
+
+	"github.com/spf13/pflag"
 
 	"insideetcd/ch08-client/clientv3"
 	"insideetcd/ch08-client/v3rpc/rpctypes"
@@ -18,7 +21,7 @@ func adviceOn(err error) string {
 		}
 	}
 
-	if err != nil && v2Usage.MatchString(err.Error()) {
+	if isV2Usage(err) {
 		return "that belongs to the older v2 API → set ETCDCTL_API=2, if the server runs with --enable-v2, " +
 			"or look for its v3 counterpart in etcdctl --help"
 	}
@@ -67,12 +70,23 @@ func adviceOnCertificates(err error) string {
 	return ""
 }
 
-// v2Usage matches the error for a command or flag that only the v2 client has. That client was the
+// isV2Usage reports whether err is about a command or flag that only the v2 client has. That client was the
 // default until etcd 3.4, so older articles use it without saying so.
-var v2Usage = regexp.MustCompile(`^unknown (` +
-	`command "(backup|cluster-health|exec-watch|ls|mk|mkdir|remove|rm|rmdir|set|setdir|update|updatedir)"|` +
-	`flag: --(ca-file|cert-file|endpoint|forever|key-file|no-sync|output|peers|quorum|recursive|username)$|` +
-	`shorthand flag: '[Cou]')`)
+func isV2Usage(err error) bool {
+	if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok {
+		return slices.Contains(v2Flags, unknown.GetSpecifiedName())
+	}
+	return err != nil && v2Command.MatchString(err.Error()) // cobra has no type for this error
+}
+
+var (
+	v2Flags = []string{
+		"C", "o", "u", "ca-file", "cert-file", "endpoint", "forever", "key-file", "no-sync", "output", "peers",
+		"quorum", "recursive", "username",
+	}
+	v2Command = regexp.MustCompile(
+		`unknown command "(backup|cluster-health|exec-watch|ls|mk|mkdir|remove|rm|rmdir|set|setdir|update|updatedir)"`)
+)
 
 const startMajority = "start the other members: more than half of them must be running and able to reach each other"
 
