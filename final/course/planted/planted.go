@@ -6,7 +6,6 @@
 package planted
 
 import (
-	"bytes"
 	"encoding/json"
 	"fmt"
 	"io/fs"
@@ -68,7 +67,8 @@ func (b Bug) Name() string {
 }
 
 // All returns every planted bug in the project, ordered by the name of its JSON file and then by its
-// position in that file. A student's workspace has none.
+// position in that file. A student's workspace has none, and reads those of a clone that may be newer, so
+// All ignores unknown fields.
 func All(project fs.FS) ([]Bug, error) {
 	names, _ := fs.Glob(project, "labs/bugs/*.json") // sorted; the pattern is valid
 	var all []Bug
@@ -79,9 +79,7 @@ func All(project fs.FS) ([]Bug, error) {
 		}
 
 		var list []Bug
-		decoder := json.NewDecoder(bytes.NewReader(text))
-		decoder.DisallowUnknownFields()
-		if err := decoder.Decode(&list); err != nil {
+		if err := json.Unmarshal(text, &list); err != nil {
 			return nil, fmt.Errorf("bugs: %s: %w", name, err)
 		}
 		all = append(all, list...)

@@ -125,9 +125,9 @@ func (w *work) handIn(inbox string, zipped bool) {
 		}
 		files[name] = &fstest.MapFile{Data: content}
 	}
-	state := lab.State{Clone: w.Root, Lab: w.lab.ID, Student: w.student}
+	state := lab.State{Clone: w.Root, Lab: w.lab.ID, Student: w.student, Files: []string{election, ownTest, answers}}
 	if zipped && w.omitted == "" {
-		packed, err := w.lab.Pack(files, state)
+		packed, err := lab.Pack(files, state)
 		require.NoError(w.t, err)
 		write(w.t, inbox, "lab-2A-"+w.student+".zip", packed)
 		return

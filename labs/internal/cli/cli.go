@@ -185,12 +185,30 @@ func (p *program) run(ctx context.Context, dir string, args []string) (err error
 	if errors.Is(err, errOnlyForLabs) {
 		return texts.Errorf(texts.OnlyForLabs, c.name)
 	}
-	isAboutImport := texts.Is(err, texts.DoesNotBuild) && strings.Contains(err.Error(), "insideetcd/")
-	if (texts.Is(err, texts.FileMissing) || isAboutImport) && state.FromOtherCommit(state.Clone) {
-		// The file or package may have been renamed in the clone since the workspace was created.
-		return errors.New(texts.Page(texts.Of(err, p.in) + "\n" + p.sprintf(texts.Renamed, state.Commit)))
+	return p.withCommit(err, state)
+}
+
+// withCommit adds the commit to return to, if an update of the clone may have caused err. Otherwise it
+// returns err unchanged.
+func (p *program) withCommit(err error, state lab.State) error {
+	if !p.mayComeFromUpdate(err) || !state.FromOtherCommit(state.Clone) {
+		return err
 	}
-	return err
+	return errors.New(texts.Page(texts.Of(err, p.in) + "\n" + p.sprintf(texts.Renamed, state.Commit)))
+}
+
+// mayComeFromUpdate reports whether err is the kind of error that an update of the clone can cause.
+func (p *program) mayComeFromUpdate(err error) bool {
+	switch {
+	case err == nil, errors.Is(err, errReported), errors.Is(err, context.Canceled):
+		return false
+	case p.isTrack: // only a node that imports our packages depends on their version
+		return texts.Is(err, texts.DoesNotBuild) && strings.Contains(err.Error(), "insideetcd/")
+	case texts.Is(err, texts.FileMissing), texts.Is(err, texts.NoLab), texts.Is(err, texts.DoesNotFit):
+		return true
+	}
+	_, hasKnownCause := errors.AsType[*texts.Error](err)
+	return !hasKnownCause
 }
 
 // command returns the command with the given name.
@@ -290,7 +308,10 @@ func (p *program) workspace() (lab.Lab, lab.State, error) {
 		return lab.Lab{}, state, err
 	}
 	l, err := lab.Find(clone, state.Lab)
-	return l, state, err
+	if err != nil {
+		return l, state, texts.Errorf(texts.DoesNotFit, clone, texts.Of(err, p.in))
+	}
+	return l, state, nil
 }
 
 // sprintf formats a message in the user's language.

@@ -286,7 +286,7 @@ func TestAWorkspaceFromAnEarlierCommitGetsAdvice(t *testing.T) {
 	}
 	l.starts("")
 	madeAt := func(commit string) {
-		require.NoError(t, lab.State{Clone: l.clone, Lab: "2A", Commit: commit}.Write(l.workspace))
+		require.NoError(t, lab.State{Clone: l.clone, Lab: "2A", Commit: commit, Files: []string{election}}.Write(l.workspace))
 	}
 	isTold := func(command, problem string) {
 		said := l.runs(command)

@@ -36,7 +36,7 @@ func runKey(_ context.Context, p *program, args []string) error {
 
 // runPack implements the pack command, which writes the zip file that a student hands in.
 func runPack(_ context.Context, p *program, args []string) error {
-	l, state, err := p.workspace()
+	state, err := lab.ReadState(os.DirFS(p.root))
 	if err != nil {
 		return err
 	}
@@ -52,19 +52,25 @@ func runPack(_ context.Context, p *program, args []string) error {
 		}
 	}
 
-	packed, err := l.Pack(os.DirFS(p.root), state)
+	packed, err := lab.Pack(os.DirFS(p.root), state)
 	if err != nil {
 		return err
 	}
-	file := filepath.Join(p.root, fmt.Sprintf("lab-%s-%s.zip", l.ID, state.Student))
+	file := filepath.Join(p.root, fmt.Sprintf("lab-%s-%s.zip", state.Lab, state.Student))
 	if err := os.WriteFile(file, packed, 0o644); err != nil {
 		return fmt.Errorf("labs: %w", err)
 	}
+	p.say(texts.Packed, file)
 
+	// Only the warnings need the clone.
+	l, _, err := p.workspace()
+	if err != nil {
+		p.show("\n" + texts.Of(p.withCommit(err, state), p.in))
+		return nil
+	}
 	if t, open := firstOpen(l, state); open {
 		p.say(texts.Unfinished, p.title(t))
 	}
-	p.say(texts.Packed, file)
 	p.warnOfChanges(state, "check", p.fingerprintFor(l, state, ""))
 	p.warnOfChanges(state, "check -run "+l.Mutants.Test, p.fingerprintFor(l, state, l.Mutants.Test))
 	return p.warnOfImports(l, state)

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
+	"os"
 	"slices"
 	"time"
 
@@ -31,6 +32,10 @@ func runVerify(ctx context.Context, p *program, args []string) error {
 	if err != nil {
 		return err
 	}
+	if err := verify.Fields(os.DirFS(clone)); err != nil {
+		return err
+	}
+
 	v := verify.Verifier{Root: clone, Effort: verify.Effort(*effort), Only: *only, In: p.in, Commands: commandNames()}
 	switch {
 	case !slices.Contains(verify.Efforts, v.Effort) || v.Only < 0 || v.Only > verify.Proofs:

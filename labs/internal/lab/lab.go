@@ -138,6 +138,9 @@ func Load(root string) ([]Lab, error) {
 
 // Read reads a lab from the JSON description in file, and from the READMEs in the same directory. The
 // file name is slash-separated and relative to root.
+//
+// Read ignores unknown fields, because a workspace has its own copy of this package, and uses it to read
+// a clone that may be newer. The verify command reports such fields.
 func Read(root, file string) (Lab, error) {
 	l := Lab{Folder: path.Dir(file)}
 	text, err := os.ReadFile(filepath.Join(root, filepath.FromSlash(file)))
@@ -145,9 +148,7 @@ func Read(root, file string) (Lab, error) {
 		return l, fmt.Errorf("lab: %w", err)
 	}
 
-	decoder := json.NewDecoder(bytes.NewReader(text))
-	decoder.DisallowUnknownFields()
-	if err := decoder.Decode(&l); err != nil {
+	if err := json.Unmarshal(text, &l); err != nil {
 		return l, fmt.Errorf("lab: %s: %w", file, err)
 	}
 
@@ -155,15 +156,13 @@ func Read(root, file string) (Lab, error) {
 	return l, err
 }
 
-// Find returns the lab with the given ID in the tree at root. The ID is not case-sensitive.
+// Find returns the lab with the given ID in the tree at root. The ID is not case-sensitive. Find reads only
+// the folder whose name begins with the ID, so a change to another lab cannot make it fail.
 func Find(root, id string) (Lab, error) {
-	labs, err := Load(root)
-	if err != nil {
-		return Lab{}, err
-	}
-	for _, l := range labs {
-		if strings.EqualFold(l.ID, id) {
-			return l, nil
+	paths, _ := fs.Glob(os.DirFS(root), "labs/*/lab.json") // the pattern is well-formed
+	for _, p := range paths {
+		if strings.HasPrefix(p, "labs/"+strings.ToLower(id)+"-") {
+			return Read(root, p)
 		}
 	}
 	return Lab{}, texts.Errorf(texts.NoLab, id)

@@ -37,18 +37,20 @@ func (l Lab) Submitted(root string) ([]string, error) {
 	return paths, err
 }
 
-// Pack returns a zip file that contains the graded files of a workspace, ready to be handed in.
-func (l Lab) Pack(workspace fs.FS, s State) ([]byte, error) {
-	paths, err := l.Submitted(s.Clone)
-	if err != nil {
-		return nil, err
+// Pack returns a zip file that contains the graded files of a workspace, ready to be handed in. It does not
+// use the clone, so it works even if the clone has changed or is gone.
+func Pack(workspace fs.FS, s State) ([]byte, error) {
+	if len(s.Files) == 0 {
+		return nil, texts.Errorf(texts.NoFilesListed, StateFile)
 	}
 
 	files := map[string][]byte{}
-	for _, p := range paths {
-		if files[p], err = ReadFile(workspace, p); err != nil {
+	for _, p := range s.Files {
+		content, err := ReadFile(workspace, p)
+		if err != nil {
 			return nil, texts.Errorf(texts.FileMissing, err)
 		}
+		files[p] = content
 	}
 	return Zip(files, s)
 }

@@ -165,6 +165,14 @@ var (
 		EN: "This workspace was created from a clone at %s, which is no longer there. Move it back, or put its new path in %s.",
 		ZH: "找不到原專案目錄%s，而這個工作區要用到它。把它移回原處，或者把新路徑寫入%s。",
 	}
+	DoesNotFit = lang.Text{
+		EN: "This workspace no longer fits the clone at %s:\n  %s\nYour files are unchanged, and `go run ./labs pack` can still pack them. The other commands need the version of the project from which the workspace was created.",
+		ZH: "這個工作區和原專案目錄%s已經對不上了：\n  %s\n你的檔案都還在，仍然可以用`go run ./labs pack`打包。要使用其他命令，需要把專案恢復到創建工作區時的版本。",
+	}
+	NoFilesListed = lang.Text{
+		EN: "%s does not list the files to hand in. Start a new workspace, and copy your work into it.",
+		ZH: "%s裡沒有列出要繳交的檔案。新建一個工作區，把寫好的內容複製過去即可。",
+	}
 	Renamed = lang.Text{
 		EN: "Files or functions may have been renamed since commit %.7s, when this workspace was created. Either start a new workspace and copy your functions into it, or switch the clone to that commit before you check or grade:\n  git switch --detach %[1]s",
 		ZH: "這個工作區是從commit %.7s創建的，此後可能有檔案或函式改了名。你可以新建一個工作區，把寫好的函式複製過去；也可以在檢查和評分之前，把原專案目錄切換到那個commit：\n  git switch --detach %[1]s",
