@@ -43,9 +43,6 @@ linters:
       # A long message stays in one piece, so that people can search for it.
       - source: '"[^"]{50,}"|`[^`]{50,}`'
         linters: [lll]
-      # This file has not been converted to the current style, because it is going to be replaced.
-      - path: judge/schedules\.go$
-        linters: [lll]
       # These strings have to match etcd's.
       - source: 'request cancelled|save_marshalling'
         linters: [misspell]
