@@ -15,14 +15,28 @@ jobs:
       fail-fast: false
       matrix:
         os: [ubuntu-latest, macos-latest, windows-latest]
+        go: [1.26.x, stable] # the oldest Go that we support, and the one that a reader installs today
     runs-on: ${{ matrix.os }}
     timeout-minutes: 20
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-go@v5
         with:
-          go-version: 1.26.x
+          go-version: ${{ matrix.go }}
       - run: go test ./...
+
+  debian:
+    strategy:
+      fail-fast: false
+      matrix:
+        step: [races, comparisons]
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    container: golang:1.26-bookworm # the same as in nightly.yml
+    steps:
+      - uses: actions/checkout@v4
+      - run: git config --global --add safe.directory "$PWD"
+      - run: bash .ci/run ${{ matrix.step }}
 
   lint:
     runs-on: ubuntu-latest
