@@ -67,8 +67,9 @@ func (b Bug) Name() string {
 }
 
 // All returns every planted bug in the project, ordered by the name of its JSON file and then by its
-// position in that file. A student's workspace has none, and reads those of a clone that may be newer, so
-// All ignores unknown fields.
+// position in that file. A student's workspace has none.
+//
+// All ignores unknown fields, because a workspace reads the bugs from its clone, which may be newer.
 func All(project fs.FS) ([]Bug, error) {
 	names, _ := fs.Glob(project, "labs/bugs/*.json") // sorted; the pattern is valid
 	var all []Bug

@@ -182,7 +182,7 @@ func (p *program) check(ctx context.Context, l lab.Lab, only string) error {
 		return err
 	}
 	last := ran[len(ran)-1]
-	if strings.Contains(last.Output, "testing: warning: no tests to run") {
+	if strings.Contains(last.Output, "no tests to run") {
 		return texts.Errorf(texts.NoTest, last.test)
 	}
 

@@ -11,6 +11,7 @@ package cli
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
@@ -188,27 +189,16 @@ func (p *program) run(ctx context.Context, dir string, args []string) (err error
 	return p.withCommit(err, state)
 }
 
-// withCommit adds the commit to return to, if an update of the clone may have caused err. Otherwise it
-// returns err unchanged.
+// withCommit checks whether an update of the clone may have caused err. If so, it adds the advice to switch
+// the clone back to the workspace's commit. Otherwise it returns err unchanged.
 func (p *program) withCommit(err error, state lab.State) error {
-	if !p.mayComeFromUpdate(err) || !state.FromOtherCommit(state.Clone) {
+	_, isAboutFormat := errors.AsType[*json.UnmarshalTypeError](err)
+	isAboutImport := texts.Is(err, texts.DoesNotBuild) && strings.Contains(err.Error(), "insideetcd/")
+	isMismatch := isAboutFormat || isAboutImport || texts.Is(err, texts.DoesNotFit)
+	if !isMismatch || !state.FromOtherCommit(state.Clone) {
 		return err
 	}
 	return errors.New(texts.Page(texts.Of(err, p.in) + "\n" + p.sprintf(texts.Renamed, state.Commit)))
-}
-
-// mayComeFromUpdate reports whether err is the kind of error that an update of the clone can cause.
-func (p *program) mayComeFromUpdate(err error) bool {
-	switch {
-	case err == nil, errors.Is(err, errReported), errors.Is(err, context.Canceled):
-		return false
-	case p.isTrack: // only a node that imports our packages depends on their version
-		return texts.Is(err, texts.DoesNotBuild) && strings.Contains(err.Error(), "insideetcd/")
-	case texts.Is(err, texts.FileMissing), texts.Is(err, texts.NoLab), texts.Is(err, texts.DoesNotFit):
-		return true
-	}
-	_, hasKnownCause := errors.AsType[*texts.Error](err)
-	return !hasKnownCause
 }
 
 // command returns the command with the given name.
@@ -307,7 +297,7 @@ func (p *program) workspace() (lab.Lab, lab.State, error) {
 	if err != nil {
 		return lab.Lab{}, state, err
 	}
-	l, err := lab.Find(clone, state.Lab)
+	l, err := state.FindLab()
 	if err != nil {
 		return l, state, texts.Errorf(texts.DoesNotFit, clone, texts.Of(err, p.in))
 	}

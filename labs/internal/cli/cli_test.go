@@ -286,7 +286,10 @@ func TestAWorkspaceFromAnEarlierCommitGetsAdvice(t *testing.T) {
 	}
 	l.starts("")
 	madeAt := func(commit string) {
-		require.NoError(t, lab.State{Clone: l.clone, Lab: "2A", Commit: commit, Files: []string{election}}.Write(l.workspace))
+		state, err := lab.ReadState(os.DirFS(l.workspace))
+		require.NoError(t, err)
+		state.Commit = commit
+		require.NoError(t, state.Write(l.workspace))
 	}
 	isTold := func(command, problem string) {
 		said := l.runs(command)
@@ -300,14 +303,15 @@ func TestAWorkspaceFromAnEarlierCommitGetsAdvice(t *testing.T) {
 	for _, command := range []string{"check", "grade"} {
 		isTold(command, "undefined: formerName")
 	}
-	require.NoError(t, os.Remove(filepath.Join(l.workspace, election)))
-	for _, command := range []string{"check", "grade", "pack -student s1"} {
-		isTold(command, "is missing")
-	}
 	for _, commit := range []string{current, "; echo no commit"} {
 		madeAt(commit)
 		require.NotContains(t, l.runs("check"), "renamed")
 	}
+	madeAt(earlier)
+	require.NoError(t, os.Remove(filepath.Join(l.workspace, election)))
+	isTold("grade", "is missing")
+	require.Contains(t, l.runs("check"), "is missing")
+	require.Contains(t, l.runs("pack -student s1"), "is missing")
 
 	// On the track, only a node that imports the project's packages depends on the clone.
 	judge = lenientJudge{}

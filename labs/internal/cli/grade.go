@@ -73,6 +73,9 @@ func runGrade(ctx context.Context, p *program, args []string) (err error) {
 		if track.IsID(g.lab) && !p.isTrack {
 			return texts.Errorf(texts.NoTrackWorkspace)
 		}
+		if _, _, err := p.workspace(); !p.isTrack && texts.Is(err, texts.DoesNotFit) {
+			return err
+		}
 		g.submission = p.root // the user's own code, which needs no sandbox
 	} else {
 		g.sandbox = cmp.Or(sandbox.Level(*level), sandbox.Full)

@@ -40,7 +40,6 @@ func afterAnUpdate(t *testing.T) *learner {
 func (l *learner) handsIn() {
 	file := filepath.Join(l.workspace, "lab-2A-s1.zip")
 	require.Contains(l.t, l.runs("pack"), file)
-	defer os.Remove(file)
 
 	files, closer, err := lab.Open(file)
 	require.NoError(l.t, err)
@@ -68,25 +67,46 @@ func TestAWorkspaceSurvivesAChangeToAnotherLab(t *testing.T) {
 	l := afterAnUpdate(t)
 	write(t, l.clone, "labs/1a-history/lab.json", []byte(`{"tasks": "in a new format"}`))
 	require.Contains(t, l.runs("next"), "2A.1")
+	require.Contains(t, l.runs("list"), firstCommit, "this command needs all labs")
 	require.NotContains(t, l.runs("hint 7"), firstCommit, "a typo has nothing to do with the update")
 }
 
-func TestAWorkspaceThatNoLongerFitsCanStillHandIn(t *testing.T) {
-	l := afterAnUpdate(t)
-	isToldToReturn := func() {
-		for _, command := range []string{"check", "next", "grade", "pack"} {
-			require.Contains(t, l.runs(command), "git switch --detach "+firstCommit, command)
+// Each update changes the learner's own lab. The commands must name the commit to return to, and the learner
+// must still be able to hand in.
+func TestAWorkspaceThatNoLongerFits(t *testing.T) {
+	edit := func(old, new string) func(*learner) {
+		return func(l *learner) {
+			write(l.t, l.clone, description, bytes.ReplaceAll(read(l.t, l.clone, description), []byte(old), []byte(new)))
+		}
+	}
+	rename := func(old, new string) func(*learner) {
+		return func(l *learner) {
+			require.NoError(l.t, os.Rename(filepath.Join(l.clone, old), filepath.Join(l.clone, new)))
 		}
 	}
 
-	write(t, l.clone, description, []byte(`{"tasks": "in a new format"}`))
-	isToldToReturn()
-	l.handsIn()
+	for name, update := range map[string]func(*learner){
+		"a field has another type":       edit(`"2A"`, `["2A"]`),
+		"the field functions is renamed": edit(`"functions"`, `"code"`),
+		"the field tests is renamed":     edit(`"tests"`, `"checks"`),
+		"a file is renamed":              rename(election, "ch02-raft/paper/voting.go"),
+		"the folder is renamed":          rename("labs/2a-election", "labs/2a-voting"),
+		"the lab has another ID":         rename("labs/2a-election", "labs/2e-election"),
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := afterAnUpdate(t)
+			update(l)
+			for _, command := range []string{"next", "check", "grade", "pack"} {
+				require.Contains(t, l.runs(command), "git switch --detach "+firstCommit, command)
+			}
+			require.Contains(t, l.runs("next -lang zh-CN"), "你的文件都还在")
+			l.handsIn()
+		})
+	}
+}
 
-	require.NoError(t, os.Remove(filepath.Join(l.clone, description)))
-	isToldToReturn()
-	require.Contains(t, l.runs("next -lang zh-CN"), "你的文件都还在")
-
+func TestAWorkspaceCanHandInWithoutItsClone(t *testing.T) {
+	l := afterAnUpdate(t)
 	require.NoError(t, os.RemoveAll(l.clone))
 	l.handsIn()
 }

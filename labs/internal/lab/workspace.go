@@ -79,6 +79,26 @@ func (s State) FromOtherCommit(clone string) bool {
 	return current != "" && current != s.Commit
 }
 
+// FindLab reads the workspace's lab from the clone. It returns an error if the lab now consists of other
+// files, or if this version of the package finds no tests for one of its steps. Either change could make
+// a check pass without running the student's code.
+func (s State) FindLab() (Lab, error) {
+	l, err := Find(s.Clone, s.Lab)
+	if err != nil {
+		return Lab{}, err
+	}
+	files, err := l.Submitted(s.Clone)
+	if err != nil {
+		return Lab{}, err
+	}
+
+	isUntested := func(t Task) bool { return len(t.Tests) == 0 || t.Tests[0].Name == "" }
+	if !slices.Equal(files, s.Files) || slices.ContainsFunc(l.Steps(), isUntested) {
+		return Lab{}, texts.Errorf(texts.LabChanged, s.Lab)
+	}
+	return l, nil
+}
+
 // Write saves s as the state of the workspace at root.
 func (s State) Write(root string) error {
 	text, err := json.MarshalIndent(s, "", "  ")

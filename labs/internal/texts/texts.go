@@ -169,6 +169,7 @@ var (
 		EN: "This workspace no longer fits the clone at %s:\n  %s\nYour files are unchanged, and `go run ./labs pack` can still pack them. The other commands need the version of the project from which the workspace was created.",
 		ZH: "這個工作區和原專案目錄%s已經對不上了：\n  %s\n你的檔案都還在，仍然可以用`go run ./labs pack`打包。要使用其他命令，需要把專案恢復到創建工作區時的版本。",
 	}
+	LabChanged    = lang.Text{EN: "The files of lab %s have changed.", ZH: "實驗%s的檔案有變動。"}
 	NoFilesListed = lang.Text{
 		EN: "%s does not list the files to hand in. Start a new workspace, and copy your work into it.",
 		ZH: "%s裡沒有列出要繳交的檔案。新建一個工作區，把寫好的內容複製過去即可。",
