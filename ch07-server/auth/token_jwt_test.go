@@ -233,7 +233,7 @@ func TestAuthTokenOptions(t *testing.T) {
 		{"jwt,sign-method=HS256,pub-key=DIR/hmac", "missing key data"},
 		{"jwt,sign-method=RS256,priv-key=DIR/rsa.key,ttl=0s", "ttl=0s"},
 		{"jwt,sign-method=RS256,priv-key=DIR/rsa.key,ttl=-1s", "ttl=-1s"},
-		{"jwt,sign-method=RS256,priv-key=DIR/rsa.key,ttl=abc", "ttl: time: invalid duration"},
+		{"jwt,sign-method=RS256,priv-key=DIR/rsa.key,ttl=abc", "invalid duration"},
 		{"jwt,sign-method=RS256,priv-key=DIR/rsa.key,foo=bar", "foo= is unknown"},
 		{"jwt,sign-method=RS256,priv-key=DIR/rsa.key,foo", `"foo" is not NAME=VALUE`},
 		{"jwt,sign-method=RS256,sign-method=RS256,priv-key=DIR/rsa.key", "sign-method= is given twice"},

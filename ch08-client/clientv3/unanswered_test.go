@@ -76,7 +76,7 @@ func TestAnUnansweredCallReportsTheFailedStep(t *testing.T) {
 		{"a certificate of another authority", "https://" + member(&tls.Config{Certificates: []tls.Certificate{other.certificate("127.0.0.1")}}), trusting,
 			StepTLS, `(the server's certificate is for "CN=test", issued by "CN=test")`},
 		{"a certificate of another host", "https://" + member(&tls.Config{Certificates: []tls.Certificate{ca.certificate("10.0.0.1")}}), trusting,
-			StepTLS, "10.0.0.1"},
+			StepTLS, "valid for 10.0.0.1"},
 		{"an expired certificate", "https://" + member(&tls.Config{Certificates: []tls.Certificate{ca.certificateUntil(time.Now().Add(-time.Minute), "127.0.0.1")}}), trusting,
 			StepTLS, "expired"},
 		{"no client certificate",

@@ -3,6 +3,8 @@ package v2http
 import (
 	"errors"
 	"math"
+	"net/url"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -74,7 +76,7 @@ func TestKeysConversation(t *testing.T) {
 func TestBadParameters(t *testing.T) {
 	m := newTestMember(t)
 	for _, c := range []struct{ method, form, want string }{
-		{"PUT", "%zz", `210,"message":"Invalid POST form","cause":"`},
+		{"PUT", "%zz", `210,"message":"Invalid POST form","cause":` + strconv.Quote(url.EscapeError("%zz").Error())},
 		{"PUT", "prevIndex=x",
 			`203,"message":"The given index in POST form is not a number","cause":"invalid value for \"prevIndex\""`},
 		{"PUT", "prevIndex=-1", `203,`},

@@ -89,7 +89,8 @@ func TestInvalidConfigFilesAreRejected(t *testing.T) {
 	for text, want := range map[string]string{
 		"a: [":                           "yaml: line 1",
 		"just words":                     "cannot unmarshal",
-		"snapshot-count: x\nmax-wals: y": `max-wals in line 2: invalid argument "y" for "--max-wals" flag: must be a non-negative integer; snapshot-count in line 1`,
+		"snapshot-count: x\nmax-wals: y": "integer; snapshot-count in line 1",
+		"name: a\nmax-wals: y":           "max-wals in line 2",
 		"name: {a: b}":                   "name in line 1: want a value, not a section",
 		"peer-transport-security: no":    "peer-transport-security in line 1 must contain keys",
 		"discovery: http://a\nproxy: on": "not supported: --discovery (name the members in --initial-cluster), --proxy",

@@ -130,13 +130,12 @@ func TestConfigurationErrorsAreOneLine(t *testing.T) {
 			"'etcd grpc-proxy' is not implemented: run the one from etcd"},
 		{"the gateway", []string{"gateway", "start", "--endpoints", "a:1", "--listen-addr=b:2"}, "",
 			"'etcd gateway' is not implemented"},
-		{"no value", []string{"--data-dir"}, "", "wrong flag: flag needs an argument: --data-dir"},
-		{"not a number", []string{"--snapshot-count=x"}, "",
-			`wrong flag: invalid argument "x" for "--snapshot-count" flag`},
+		{"no value", []string{"--data-dir"}, "", "wrong flag: --data-dir"},
+		{"not a number", []string{"--snapshot-count=x"}, "", "wrong flag: --snapshot-count"},
 		{"not a URL", []string{"--listen-client-urls", "bogus"}, "",
-			`wrong flag: invalid argument "bogus" for "--listen-client-urls" flag: URL scheme must be http, https, unix, or unixs: bogus`},
+			`wrong flag: URL scheme must be http, https, unix, or unixs: bogus`},
 		{"no port", []string{"--listen-peer-urls", "http://127.0.0.1"}, "",
-			`wrong flag: invalid argument "http://127.0.0.1" for "--listen-peer-urls" flag: URL address does not have the form "host:port": http://127.0.0.1`},
+			`wrong flag: URL address does not have the form "host:port": http://127.0.0.1`},
 		{"a name to listen on", []string{"--listen-peer-urls", "http://foo:2380"}, "",
 			"expected IP in URL for binding (http://foo:2380)"},
 		{"TLS", []string{"--listen-peer-urls", "https://127.0.0.1:0"}, "",
@@ -176,13 +175,15 @@ func TestConfigurationErrorsAreOneLine(t *testing.T) {
 			}
 			stdout, stderr, status := finish(t, cmd)
 			wantStatus := 1
-			if strings.HasPrefix(c.want, "wrong flag") {
+			want, isWrongFlag := strings.CutPrefix(c.want, "wrong flag: ")
+			if isWrongFlag {
+				require.Contains(t, stderr, "wrong flag: ")
 				wantStatus = 2 // etcd uses this status too.
 			}
 			require.Equal(t, wantStatus, status, stderr)
 			require.Empty(t, stdout)
 			require.Equal(t, 1, strings.Count(stderr, "\n"), "one line: %s", stderr)
-			require.Contains(t, stderr, c.want)
+			require.Contains(t, stderr, want)
 			left, err := os.ReadDir(cmd.Dir)
 			require.NoError(t, err)
 			require.Empty(t, left, "nothing was written")

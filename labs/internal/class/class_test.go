@@ -1,6 +1,7 @@
 package class
 
 import (
+	"archive/zip"
 	"context"
 	"io"
 	"io/fs"
@@ -42,7 +43,7 @@ ann,0,ANN,
 bob,0,first,2 submissions claim to be from this student. Remove or rename the wrong ones.
 bob,0,second,2 submissions claim to be from this student. Remove or rename the wrong ones.
 cy,,,Nothing was handed in.
-,,'=1+1.zip,This is neither a directory nor a zip file: zip: not a valid zip file
+,,'=1+1.zip,This is neither a directory nor a zip file: `+zip.ErrFormat.Error()+`
 ,,cy,"Not graded: it is for lab ""3A""."
 ,,unknown,Not graded: it does not match any student in the class. Rename it to the student's ID.
 `, written.String())

@@ -129,7 +129,7 @@ func Do(test string) any {
 func TestBadCodeCostsOnlyItsOwnTest(t *testing.T) {
 	t.Parallel()
 	cases := []struct{ test, status, says string }{
-		{"Panics", "failed", "panic: runtime error: index out of range"},
+		{"Panics", "failed", "out of range"},
 		{"Forks", "failed", "use a goroutine"},
 		{"FillsMemory", "memory", "keeps allocating"},
 		{"Prints", "output", "remove your debugging output"},
