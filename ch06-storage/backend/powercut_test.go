@@ -21,6 +21,7 @@ func TestPowerCutsWithinACommit(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 0))
 	path := filepath.Join(t.TempDir(), "db")
 	s := openCrashStore(t, path)
+	s.b.ForceCommit() // otherwise the timer might commit just the empty buckets, which changes no pair
 	var before []byte
 	var cuts []powerCut
 	backend.Instrument(s.b, func(name string) {
