@@ -5,9 +5,11 @@ import (
 	"encoding/json"
 	"flag"
 	"io"
+	"io/fs"
 	"iter"
 	"net/http"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -21,6 +23,7 @@ import (
 	"insideetcd/ch01-intro/support/testenv"
 	"insideetcd/ch08-client/clientv3"
 	"insideetcd/final/course/upstream"
+	"insideetcd/final/course/walk"
 	"insideetcd/final/localcluster"
 )
 
@@ -101,7 +104,7 @@ func (c bookCluster) connect(m *localcluster.Member) *clientv3.Client {
 // recording began.
 func TestARecordingKeepsTheLinesOfAKilledMember(t *testing.T) {
 	testenv.Long(t)
-	const getHandler, putHandler, deleteHandler = 47, 61, 75 // lines in key.go
+	const getHandler, putHandler, deleteHandler = 48, 62, 76 // the lines of their first statements
 	const handlers = "etcdserver/api/v3rpc/key.go"
 
 	c := startBookCluster(t)
@@ -143,9 +146,10 @@ var recordEvents = flag.Bool("record", false, "write final/course/upstream/recor
 
 // The file final/course/upstream/recordings.json lists the source lines that the book's etcd runs for events such as a
 // put or an election. This test plays the events again and compares the results. Timing decides some of the lines,
-// so for each event, only most of the saved lines that an idle member does not run have to run again.
+// so for each event, only most of the saved statements that an idle member does not run have to run again.
 //
 // With -record, the test writes the file. The book's etcd never changes, so that is necessary only to add an event.
+// Use Go 1.26 for it, because the walks link to the signatures of functions, which later versions do not record.
 func TestTheSavedRecordingsCanBeRepeated(t *testing.T) {
 	testenv.Long(t)
 	recordings := recordAllEvents(t)
@@ -162,13 +166,14 @@ func TestTheSavedRecordingsCanBeRepeated(t *testing.T) {
 	}
 
 	saved := upstream.Saved()
+	source := upstream.CachedOrSkip(t, os.DirFS("../../.."))
 	require.Len(t, recordings, len(saved))
 	require.Equal(t, upstream.IdleEvent, saved[0].Event)
 	for i := 2; i < len(saved); i += 2 { // each event has the leader's recording, and then a follower's
 		require.Equal(t, saved[i].Event, recordings[i].Event)
 		var lines, repeated int
 		for role := range 2 {
-			for file, line := range eachLine(saved[i+role].Lines) {
+			for file, line := range eachStatement(t, source, saved[i+role].Lines) {
 				if saved[role].Lines.Has(file, line) {
 					continue
 				}
@@ -183,13 +188,20 @@ func TestTheSavedRecordingsCanBeRepeated(t *testing.T) {
 	}
 }
 
-// eachLine yields the file and the number of every line in lines.
-func eachLine(lines upstream.Lines) iter.Seq2[string, int] {
+// notAStatement matches a line that is blank, or holds a comment, a closing brace, a signature or a case. Whether
+// such a line counts as having run depends on the version of Go.
+var notAStatement = regexp.MustCompile(`^\s*($|//|}|func |case |default:)`)
+
+// eachStatement yields the file and the number of every line in lines that holds a statement.
+func eachStatement(t *testing.T, source fs.FS, lines upstream.Lines) iter.Seq2[string, int] {
 	return func(yield func(string, int) bool) {
 		for file, ranges := range lines {
+			content, err := fs.ReadFile(source, walk.BookTag+"/"+file)
+			require.NoError(t, err)
+			text := strings.Split(string(content), "\n")
 			for _, r := range ranges {
 				for line := r[0]; line <= r[1]; line++ {
-					if !yield(file, line) {
+					if !notAStatement.MatchString(text[line-1]) && !yield(file, line) {
 						return
 					}
 				}

@@ -25,14 +25,15 @@ const (
 	Leader    = "leader"
 )
 
-// roleLines lists, for each role, the functions of raft/raft.go that only a member in that role runs.
+// roleLines lists, for each role, the functions of raft/raft.go that only a member in that role runs. It has the
+// line of each function's first statement, because not every version of Go counts the signature as having run.
 var roleLines = []struct {
 	role  string
 	lines []int
 }{
-	{Follower, []int{633, 1121}},   // becomeFollower and stepFollower
-	{Candidate, []int{642}},        // becomeCandidate
-	{Leader, []int{608, 670, 875}}, // tickHeartbeat, becomeLeader and stepLeader
+	{Follower, []int{634, 1122}},   // becomeFollower and stepFollower
+	{Candidate, []int{644}},        // becomeCandidate
+	{Leader, []int{609, 672, 877}}, // tickHeartbeat, becomeLeader and stepLeader
 }
 
 // Roles returns every role that the member had at some point of the recording. It goes by the lines that ran, so
