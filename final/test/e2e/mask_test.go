@@ -159,6 +159,7 @@ func TestOtherServersIDsAreNotMasked(t *testing.T) {
 // Every mask must have a unique name and match at least one line of the samples.
 func TestEveryMaskIsUsed(t *testing.T) {
 	samples := "stderr: 2026-11-22 21:34:34.134402 C |\nraft_term: 2\nraftIndex: 3\ndbSize: 9\n\"took\":\"1ms\"\ntook = 1ms\n| $EP | true | 1ms | |\n" +
+		"\"message\":\"invalid character 'x'\"\n" +
 		"$EP, a, b, 25 kB, true, false, 2, 85, 85, \n| $EP | a | b | 25 kB | true | false | 2 | 85 | 85 | |\n" +
 		"\"ts\":\"2026-11-22T17:35:39.794Z\"\n1a, 7, 10, 25 kB\n| 1a | 7 | 10 | 25 kB |\n\"Size\" : 9\nexpected sha256 [1 2], got [3 4]\nremaining(9s)\n\"TTL\" : 99\n\"ttl\":99\n\"caller\":\"a.go:1\"\n\"target\":\"passthrough:///x\"\nstderr: {\"level\":\"info\"}\nstderr: hint: x\nDate: now\n\"expiration\":\"2026-12-19T19:03:32.058Z\",\"ttl\":200\n\"ttl\":-1,\nTTL: 3600\nX-Raft-Index: 7\n"
 	names := map[string]bool{}
