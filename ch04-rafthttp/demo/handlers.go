@@ -131,7 +131,9 @@ func playStreamHandler(w *world) {
 	// would decide whether the peer counts as active, and the output would vary.
 	w.pass(10 * time.Millisecond)
 	two.addPeer(one)
-	w.pass(140 * time.Millisecond)
+	// If S2 refuses its streams, it redials every 100 ms. Send the heartbeat late in such an interval,
+	// because net/http may keep reading a closed response for a moment, to reuse its connection.
+	w.pass(180 * time.Millisecond)
 	one.send(2, heartbeat)
 	w.frame.Broken = !w.hasNoted("Process")
 	one.draw(two, "heartbeat")
