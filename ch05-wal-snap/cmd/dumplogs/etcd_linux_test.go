@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/base64"
 	"encoding/json"
 	"flag"
@@ -226,7 +227,9 @@ func TestDebianEtcdsLogIsReadCompletely(t *testing.T) {
 	}
 	newest, err := snap.New(quiet, snapDir).LoadNewestAvailable(named)
 	require.NoError(t, err)
-	require.Equal(t, named[len(named)-1].Index, newest.Metadata.Index)
+	// etcd saves its snapshots concurrently, so on a slow disk the newest is not always the last in the log.
+	highest := slices.MaxFunc(named, func(a, b walpb.Snapshot) int { return cmp.Compare(a.Index, b.Index) })
+	require.Equal(t, highest.Index, newest.Metadata.Index)
 
 	// The flag -etcd.megabytes adds large values, and every 64 MB of them fill another segment.
 	require.GreaterOrEqual(t, countSegments(t, w.dir), 1+*etcdMegabytes/64)
