@@ -64,7 +64,10 @@ func setUp(ctx context.Context, server Server, name string) (*env, error) {
 	return s, nil
 }
 
+// tearDown deletes the scenario's keys, and closes its clients. A key that stayed behind could expire with
+// its lease during a later scenario, and so change the revisions in that transcript.
 func (s *env) tearDown() {
+	_, _ = s.client.Delete(s.ctx, s.prefix, clientv3.WithPrefix()) // the scenario may have run out of time
 	for _, c := range append(s.more, s.client) {
 		_ = c.Close() // any error only says that the client's context is done
 	}
