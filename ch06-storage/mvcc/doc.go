@@ -61,6 +61,6 @@
 // Start with the data structures in revision.go, keyindex.go (which has a worked example),
 // treeindex.go and record.go. Then kv.go defines the interfaces, and store.go, restore.go,
 // read.go, write.go, compact.go and hash.go implement them. For watches, read watch.go,
-// event.go, watcher.go, watcher_group.go, outbox.go and outbox_join.go, then the core in watch_hub.go,
-// and finally the shell around it in watch_stream.go, watchable_store.go and watch_sync.go.
+// event.go, watcher.go, watcher_group.go and outbox.go, then the core in watch_hub.go, and finally
+// the shell around it in watch_stream.go, watchable_store.go and watch_sync.go.
 package mvcc

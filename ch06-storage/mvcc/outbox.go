@@ -27,9 +27,6 @@ const (
 //  3. If a response has been refused, or a watcher's final response is waiting, the next call to
 //     [outbox.take] reports needsFollowUp.
 //  4. If responses are waiting and the outbox is not locked, the ready channel has been signaled.
-//  5. Events that are merged into their watcher's earlier response overtake the responses added in
-//     between. They never overtake a response without events, however, because such a response (a
-//     progress report, for example) makes a statement about everything before it.
 type outbox struct {
 	limit int
 	ready chan struct{} // has a capacity of 1
@@ -43,14 +40,10 @@ type outbox struct {
 	newest        []Event         // the list of events whose size was last added to bytes
 	needsFollowUp bool            // see invariant 3
 	closed        bool
-
-	round    uint64 // incremented to invalidate all outboxSlots
-	joinFrom int    // first index in waiting that events may be merged into (invariant 5)
-	joiner   joiner
 }
 
 func newOutbox(limit int) *outbox {
-	return &outbox{limit: limit, ready: make(chan struct{}, 1), round: 1}
+	return &outbox{limit: limit, ready: make(chan struct{}, 1)}
 }
 
 // hold locks the outbox until [outbox.release] is called. All the responses that are added in between
@@ -76,16 +69,11 @@ func (o *outbox) count() {
 }
 
 // add adds r to the outbox, or returns false if r does not fit. The caller must have locked
-// the outbox with [outbox.hold]. If r has events, *last must be the position of the watcher's previous
-// response. In that case r is merged into that response if possible, and *last is kept up to date.
-func (o *outbox) add(r WatchResponse, last *outboxSlot) bool {
-	cost := 0
-	if len(r.Events) > 0 && !isSameList(o.newest, r.Events) {
-		cost = bytesOf(r.Events)
-	}
-	joined, isJoined := o.join(r, last)
-	if !isJoined {
-		cost += responseBytes
+// the outbox with [outbox.hold].
+func (o *outbox) add(r WatchResponse) bool {
+	cost := responseBytes
+	if !isSameList(o.newest, r.Events) {
+		cost += bytesOf(r.Events)
 	}
 	if len(o.waiting) > 0 && o.bytes+cost > o.limit {
 		o.needsFollowUp = true
@@ -98,28 +86,19 @@ func (o *outbox) add(r WatchResponse, last *outboxSlot) bool {
 	o.needsFollowUp = o.needsFollowUp || r.CompactRevision != 0
 	o.bytes += cost
 	o.events += len(r.Events)
-
-	if isJoined {
-		o.waiting[last.at].Events = joined
-		o.waiting[last.at].Revision = r.Revision
-		return true
-	}
 	o.waiting = append(o.waiting, r)
-	if len(r.Events) == 0 {
-		o.joinFrom = len(o.waiting)
-	} else {
-		*last = outboxSlot{round: o.round, at: len(o.waiting) - 1}
-	}
 	return true
 }
 
-// join concatenates the events of the waiting response at position *last with the events of r. It
-// returns false if the two responses cannot be merged.
-func (o *outbox) join(r WatchResponse, last *outboxSlot) (joined []Event, ok bool) {
-	if len(r.Events) == 0 || last.round != o.round || last.at < o.joinFrom || last.at >= len(o.waiting) {
-		return nil, false
+func isSameList(a, b []Event) bool {
+	return len(a) == len(b) && len(a) > 0 && &a[0] == &b[0]
+}
+
+func bytesOf(events []Event) (n int) {
+	for _, e := range events {
+		n += len(e)
 	}
-	return o.joiner.join(o.waiting[last.at].Events, r.Events)
+	return n
 }
 
 // take empties the outbox and returns its responses. It also reports whether the stream has to follow
@@ -142,9 +121,6 @@ func (o *outbox) take() (responses []WatchResponse, needsFollowUp bool) {
 	o.needsFollowUp = false
 	o.bytes, o.events = 0, 0
 	o.newest = nil
-	o.round++
-	o.joinFrom = 0
-	o.joiner = joiner{}
 	o.count()
 
 	if len(o.taken) == 0 {
@@ -169,9 +145,6 @@ func (o *outbox) drop(id WatchID) (dropped int) {
 	dropped = len(o.waiting) - len(kept)
 	clear(o.waiting[len(kept):])
 	o.waiting = kept
-
-	o.round++ // the remaining responses may have moved
-	o.joinFrom = 0
 	o.count()
 	return dropped
 }
@@ -182,7 +155,6 @@ func (o *outbox) close() {
 	o.closed = true
 	o.waiting, o.newest = nil, nil
 	o.events, o.bytes = 0, 0
-	o.joiner = joiner{}
 	o.count()
 	close(o.ready)
 }

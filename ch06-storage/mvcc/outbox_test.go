@@ -9,7 +9,7 @@ import (
 func offerTo(o *outbox, r WatchResponse) bool {
 	o.hold()
 	defer o.release()
-	return o.add(r, new(outboxSlot))
+	return o.add(r)
 }
 
 func eventsOfSize(bytes int) []Event { return []Event{make(Event, bytes)} }
@@ -31,7 +31,7 @@ func TestOutboxKeepsOrderAndSignalsOnce(t *testing.T) {
 	require.False(t, isReady(o))
 	o.hold()
 	for id := range WatchID(3) {
-		require.True(t, o.add(WatchResponse{WatchID: id}, nil))
+		require.True(t, o.add(WatchResponse{WatchID: id}))
 	}
 	o.release()
 	require.True(t, isReady(o))
@@ -99,7 +99,7 @@ func TestOutboxReusesItsMemory(t *testing.T) {
 	cycle := func(n int) {
 		o.hold()
 		for range n {
-			o.add(WatchResponse{Events: shared}, new(outboxSlot))
+			o.add(WatchResponse{Events: shared})
 		}
 		o.release()
 		o.take()
@@ -111,4 +111,23 @@ func TestOutboxReusesItsMemory(t *testing.T) {
 		cycle(1)
 	}
 	require.Less(t, max(cap(o.taken), cap(o.waiting)), smallOutbox)
+}
+
+// Some clients read only the first event of a response, so a watcher that is up to date must get one
+// response for each revision, even if its receiver is slow. Watchers of the same keys share the events.
+func TestASyncedWatcherGetsOneResponsePerRevision(t *testing.T) {
+	s := newWatched(t)
+	a := s.stream()
+	a.watch("k", "", WatchOptions{})
+	a.watch("k", "", WatchOptions{})
+	s.put("k", "1") // revision 2
+	s.del("k")
+
+	got := a.Take()
+	require.Len(t, got, 4)
+	for i, rev := range []int64{2, 2, 3, 3} {
+		require.Equal(t, rev, got[i].Revision)
+		require.Len(t, got[i].Events, 1)
+	}
+	require.Same(t, &got[0].Events[0], &got[1].Events[0], "both watchers should share one list")
 }

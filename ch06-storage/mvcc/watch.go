@@ -42,7 +42,8 @@ type WatchOptions struct {
 }
 
 // A WatchResponse is a message for one watcher. It either carries the events of one or more complete
-// transactions, or reports progress, or announces that a compaction has canceled the watcher.
+// transactions, or reports progress, or announces that a compaction has canceled the watcher. A watcher
+// that is up to date gets a separate response for each transaction.
 type WatchResponse struct {
 	WatchID WatchID
 
@@ -50,8 +51,9 @@ type WatchResponse struct {
 	// may keep the slice but must not modify it.
 	Events []Event
 
-	// Revision is the store's revision at the time of the response. A progress response promises that
-	// all events up to this revision have appeared earlier in the stream (regression W1).
+	// Revision says how far the watcher has come: all of its events up to this revision are in this
+	// response or an earlier one (regression W1). If CompactRevision is set, Revision is merely the
+	// store's current revision.
 	Revision int64
 
 	// CompactRevision is nonzero if the watcher has been canceled because the next revision that it

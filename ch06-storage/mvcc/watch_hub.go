@@ -135,23 +135,19 @@ func (h *watchHub) addSlow(w *watcher, n int) {
 	slowWatcherTotal.Add(int64(n))
 }
 
-// offer tries to add a response without events to a stream's outbox, and reports whether the response
-// fit. The stream's receiver does not see the response until [watchHub.flush] is called.
-func (h *watchHub) offer(st *watchStream, r WatchResponse) bool { return h.offerEvents(st, r, nil) }
-
-// offerEvents is like [watchHub.offer], but r may have events. In that case, *last must be the
-// position of the watcher's previous response in the outbox.
-func (h *watchHub) offerEvents(st *watchStream, r WatchResponse, last *outboxSlot) bool {
+// offer tries to add a response to a stream's outbox, and reports whether the response fit. The
+// stream's receiver does not see the response until [watchHub.flush] is called.
+func (h *watchHub) offer(st *watchStream, r WatchResponse) bool {
 	if !st.held {
 		st.held = true
 		st.box.hold()
 		h.held = append(h.held, st)
 	}
-	return st.box.add(r, last)
+	return st.box.add(r)
 }
 
-// flush unlocks the outboxes that [watchHub.offer] and [watchHub.offerEvents] have locked. Each
-// stream's receiver thus gets all of a commit's responses together.
+// flush unlocks the outboxes that [watchHub.offer] has locked. Each stream's receiver thus gets
+// all of a commit's responses together.
 func (h *watchHub) flush() {
 	for i, st := range h.held {
 		st.held = false
@@ -229,7 +225,7 @@ func (h *watchHub) deliver(rev int64, plain, withPrev []Event) {
 			list = withPrev
 		}
 		r := WatchResponse{WatchID: w.id, Events: w.batch.take(list), Revision: rev}
-		if !h.offerEvents(w.stream, r, &w.last) {
+		if !h.offer(w.stream, r) {
 			h.addVictim(w, rev)
 		}
 		h.matched[i] = nil
@@ -337,18 +333,18 @@ func (h *watchHub) nextUnsynced(limit int) (next []*watcher) {
 }
 
 // advance sends each watcher the events that [Store.readChunk] collected for it from a chunk of
-// history, and moves the watcher past that chunk.
+// history, and moves the watcher past that chunk. The response carries the chunk's last revision
+// rather than the store's, because some clients resume after the revision of their latest response.
 func (h *watchHub) advance(watchers []*watcher, chunk historyChunk) {
 	for _, w := range watchers {
 		batch := w.batch.take(nil)
-		w.last = outboxSlot{} // never merge a chunk of history into an earlier response
-		r := WatchResponse{WatchID: w.id, Events: batch, Revision: h.rev}
+		r := WatchResponse{WatchID: w.id, Events: batch, Revision: chunk.end}
 		switch {
 		case w.state != unsynced: // w was canceled while the chunk was being read
 		case w.minRev < chunk.compactRev:
 			h.endCompacted(w, chunk.compactRev)
 		case w.minRev > chunk.end: // the chunk ended before the revision that w needs
-		case len(batch) > 0 && !h.offerEvents(w.stream, r, &w.last):
+		case len(batch) > 0 && !h.offer(w.stream, r):
 			h.addVictim(w, w.minRev)
 		default:
 			h.detach(w)

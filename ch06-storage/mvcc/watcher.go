@@ -61,7 +61,6 @@ type watcher struct {
 	minRev int64      // the next revision that the watcher needs (invariant 1)
 	batch  eventBatch // events collected for its next response
 	slot   int        // its index in its watcherSet, or in its stream's victims
-	last   outboxSlot // where its latest response is waiting in the outbox
 }
 
 // wants reports whether the watcher should get an event at revision rev. The caller has already

@@ -283,8 +283,11 @@ func TestWatchResponseEncodesLikeTheGeneratedMessage(t *testing.T) {
 	b.put("one", "a", "b")
 	b.delete("a")
 	<-w.Chan()
-	events := w.Take()[0].Events[1:] // The put of b has no previous value, and the delete of a has one.
-	require.Len(t, events, 2)
+	taken := w.Take()
+	require.Len(t, taken, 2)
+
+	// The put of b has no previous value, and the delete of a has one.
+	events := []mvcc.Event{taken[0].Events[1], taken[1].Events[0]}
 	header := func(rev int64, term uint64) *pb.ResponseHeader {
 		return &pb.ResponseHeader{ClusterId: 1 << 63, MemberId: 2, Revision: rev, RaftTerm: term}
 	}

@@ -35,7 +35,7 @@ func TestCatchingUpInChunks(t *testing.T) {
 	s.expectWatchers(ruleCatchUp, 0, 1, 0) // synced, unsynced, victims
 
 	s.sync()
-	s.expectTaken(ruleCatchUp, "W1 [+a@2] rev 3", "W1 [-a@3] rev 3")
+	s.expectTaken(ruleCatchUp, "W1 [+a@2] rev 2", "W1 [-a@3] rev 3")
 	s.expectWatchers(ruleCatchUp, 1, 0, 0)
 }
 
@@ -47,7 +47,7 @@ func TestAChunkDoesNotMoveAWatcherBackward(t *testing.T) {
 	s.watch("b", 4)
 	s.sync()
 	s.sync()
-	s.expectTaken(rulePlace, "W1 [+a@2] rev 4", "W2 [+b@4] rev 4")
+	s.expectTaken(rulePlace, "W1 [+a@2] rev 2", "W2 [+b@4] rev 4")
 }
 
 // W1 needs a revision that has been compacted, so it ends. W2 starts exactly at the compact revision, so it
@@ -127,7 +127,7 @@ func TestStreamProgressWaitsForAllWatchers(t *testing.T) {
 	s.expectTaken(ruleAfter, "W1 [+b@3] rev 3")
 
 	s.sync()
-	s.expectTaken(ruleAfter, "W2 [+a@2] rev 3")
+	s.expectTaken(ruleAfter, "W2 [+a@2] rev 2")
 
 	s.sync()
 	s.expectTaken(ruleAfter, "W-1 progress rev 3")

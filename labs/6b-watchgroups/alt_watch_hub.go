@@ -23,7 +23,7 @@ func (h *watchHub) deliver(rev int64, plain, withPrev []Event) {
 		} else {
 			r.Events = w.batch.take(plain)
 		}
-		if !h.offerEvents(w.stream, r, &w.last) {
+		if !h.offer(w.stream, r) {
 			h.addVictim(w, h.rev)
 		}
 	}
@@ -50,8 +50,7 @@ func (h *watchHub) advanceOne(w *watcher, events []Event, chunk historyChunk) {
 		return
 	}
 	if len(events) > 0 {
-		w.last = outboxSlot{}
-		if !h.offerEvents(w.stream, WatchResponse{WatchID: w.id, Events: events, Revision: h.rev}, &w.last) {
+		if !h.offer(w.stream, WatchResponse{WatchID: w.id, Events: events, Revision: chunk.end}) {
 			h.addVictim(w, w.minRev)
 			return
 		}

@@ -36,12 +36,12 @@ func TestPreviousValues(t *testing.T) {
 	s.expectTaken(rulePrevious, "W1 [+a@3(prev @2)] rev 3", "W2 [+a@3] rev 3")
 }
 
-// If the receiver has not taken a watcher's response yet, the watcher's next events are added to that response.
-func TestWaitingEventsAreJoined(t *testing.T) {
+// If the receiver has not taken a watcher's response yet, the next transaction still gets a response of its own.
+func TestEachRevisionHasItsOwnResponse(t *testing.T) {
 	s := stored(t)
 	s.watch("a", 2)
 	s.write("+a", "-a")
-	s.expectTaken(ruleJoin, "W1 [+a@2 -a@3] rev 3")
+	s.expectTaken(ruleDeliver, "W1 [+a@2] rev 2", "W1 [-a@3] rev 3")
 }
 
 // W1's large event does not fit in the stream, so W1 becomes a victim and gets no more events for now. W2 must
@@ -76,5 +76,5 @@ func TestAVictimRemembersItsRevision(t *testing.T) {
 	s.T = explain.Silent(t)
 	s.write("+a", "+a", "+a", "+a")
 	s.Story = story
-	s.expectTaken(ruleVictim, "W1 [+a@4 +a@5] rev 5")
+	s.expectTaken(ruleVictim, "W1 [+a@4] rev 4", "W1 [+a@5] rev 5")
 }

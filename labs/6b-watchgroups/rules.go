@@ -29,17 +29,13 @@ var (
 		EN: "previous values: only a watcher with `prevKV` set gets its events from `withPrev` (task 6B.2; book §6.2.2)",
 		ZH: "舊值：`prevKV`為true的watcher從`withPrev`中挑事件，其他watcher從`plain`中挑（任務6B.2；書中§6.2.2）",
 	})
-	ruleJoin = explain.Rule(lang.Text{
-		EN: "waiting events: new events are merged into the watcher's last response, whose position is in `w.last` (task 6B.2; book §6.2.2)",
-		ZH: "合併回應：watcher的上一個回應還沒被取走時，新事件要合併進去；那個回應的位置記在`w.last`中（任務6B.2；書中§6.2.2）",
-	})
 	ruleVictim = explain.Rule(lang.Text{
 		EN: "victims: a watcher whose events do not fit becomes a victim that needs exactly this revision next, and the other watchers are still served (task 6B.2; book §6.2.2)",
 		ZH: "victim：事件放不下，watcher就成為victim，並記下要從這個交易的revision補起；其餘的watcher照常處理（任務6B.2；書中§6.2.2）",
 	})
 	ruleCatchUp = explain.Rule(lang.Text{
-		EN: "catching up: any events in a chunk of history are sent as a separate response with the hub's revision, and the watcher continues right after that chunk (task 6B.3; book §6.2.2)",
-		ZH: "補發歷史：這一段中有watcher要的事件，就單獨發一個回應，Revision填`h.rev`；不管有沒有，它下次都從`chunk.end+1`讀起（任務6B.3；書中§6.2.2）",
+		EN: "catching up: any events in a chunk of history are sent as a separate response with the chunk's last revision, and the watcher continues right after that chunk (task 6B.3; book §6.2.2)",
+		ZH: "補發歷史：這一段中有watcher要的事件，就單獨發一個回應，Revision填`chunk.end`；不管有沒有，它下次都從`chunk.end+1`讀起（任務6B.3；書中§6.2.2）",
 	})
 	rulePlace = explain.Rule(lang.Text{
 		EN: "moving a watcher: detach it before changing its `minRev`, and never move it backward; a chunk that ends before the watcher's position does not affect it (task 6B.3; book §6.2.2)",

@@ -104,7 +104,7 @@ type checker struct {
 	sentIn     map[int]int // for each event that has been sent, the index of its response
 	newest     int         // one past the position of the newest event that has been sent
 	reached    int64       // the revision after which the client would resume
-	bookmark   int64       // highest revision in any progress response so far
+	bookmark   int64       // highest revision that a response has reported beyond its events
 	settled    int         // missing events before this position have already been reported
 	firstRev   int64       // revision of the first event that was sent
 	ended      bool        // whether a compaction has canceled the watch
@@ -153,6 +153,9 @@ func (c *checker) events(r Response) {
 			c.violated(Ordered, "a response at revision %d contains %s", r.Revision, show(e))
 		}
 	}
+	if r.Revision > c.reached {
+		c.bookmark = max(c.bookmark, r.Revision)
+	}
 }
 
 func (c *checker) event(e *mvccpb.Event) {
@@ -171,7 +174,7 @@ func (c *checker) event(e *mvccpb.Event) {
 	case i < c.newest-1:
 		c.violated(Ordered, "%s after %s", show(e), show(c.h.events[c.newest-1]))
 	case rev <= c.bookmark:
-		c.violated(Bookmarkable, "%s after progress at %d", show(e), c.bookmark)
+		c.violated(Bookmarkable, "%s after a response at revision %d", show(e), c.bookmark)
 	case rev < c.w.StartRev:
 		c.violated(Resumable, "the watch starts at %d, but was sent %s", c.w.StartRev, show(e))
 	}

@@ -151,6 +151,7 @@ func TestEachGuaranteeCanBeBroken(t *testing.T) {
 		{Bookmarkable, "progress for the stream skips an event", keyA,
 			[]Response{events(2, a2), {WatchID: AllWatches, Revision: 3}}},
 		{Bookmarkable, "events after progress", keyA, []Response{progress(3), events(3, a2, a3)}},
+		{Bookmarkable, "a piece of history has the newest revision", keyA, []Response{events(4, a2), events(4, a3, a4)}},
 		{Faithful, "another value", keyA, []Response{events(3, a2, other)}},
 		{Faithful, "it never happened", keyA, []Response{events(3, a2, del("a", 3))}},
 		{Faithful, "another key", keyA, []Response{events(2, a2, b2)}},

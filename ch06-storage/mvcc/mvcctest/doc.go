@@ -10,7 +10,8 @@
 //   - Reliable: no event is left out.
 //   - Atomic: the events of a transaction arrive in the same response.
 //   - Resumable: a watch can start at any revision that has not been compacted.
-//   - Bookmarkable: a progress response at revision r comes after all events up to r.
+//   - Bookmarkable: no event up to revision r follows a response at r. etcd promises this only of
+//     progress responses, but clients also rely on it for responses with events.
 //   - Faithful: every event was requested, and has the right key, value, revisions and prev_kv.
 //
 // A test uses the package like this:
