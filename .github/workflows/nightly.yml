@@ -41,6 +41,6 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-go@v5
         with:
-          go-version: 1.26.x
+          go-version: stable
           check-latest: true
       - run: go run golang.org/x/vuln/cmd/govulncheck@latest ./...

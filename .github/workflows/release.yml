@@ -16,7 +16,7 @@ jobs:
           fetch-depth: 0 # GoReleaser reads the tags
       - uses: actions/setup-go@v5
         with:
-          go-version: 1.26.x
+          go-version: stable
           check-latest: true
       - run: go test ./...
       - uses: goreleaser/goreleaser-action@v6

@@ -35,11 +35,14 @@ func limitFiles(size int64) {
 // problem and exit. The file keeps what was committed earlier. Once there is space again, a new process
 // applies the rest of the log.
 func TestFullDiskCrashesTheProcess(t *testing.T) {
+	if os.Getpagesize() > 16<<10 {
+		t.Skip("six pages of this size would hold the whole log")
+	}
 	run := crashRun{t: t, seed: 3, random: rand.New(rand.NewPCG(3, 1))}
 	path := filepath.Join(t.TempDir(), "db")
 
-	// The child process applies a log of crashEntries entries, but its files cannot exceed 24 KiB.
-	command, err := json.Marshal(crashCommand{Path: path, Seed: run.seed, Disk: 24 << 10})
+	// The child process applies a log of crashEntries entries, but its files cannot exceed six pages.
+	command, err := json.Marshal(crashCommand{Path: path, Seed: run.seed, Disk: 6 * int64(os.Getpagesize())})
 	require.NoError(t, err)
 	cmd := exec.Command(os.Args[0])
 	cmd.Env = append(os.Environ(), crashCommandVariable+"="+string(command))

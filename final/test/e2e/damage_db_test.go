@@ -33,6 +33,7 @@ func TestDatabasesThatAreRefused(t *testing.T) {
 			require.NoError(t, f.Close())
 		}
 	}
+	header := 2 * int64(os.Getpagesize()) // the size of bbolt's two meta pages
 	rows := []struct {
 		name   string
 		damage func(t *testing.T, path string)
@@ -41,9 +42,9 @@ func TestDatabasesThatAreRefused(t *testing.T) {
 		{"written by 3.6", put("meta", "storageVersion", "3.6.0"), "written by a later version of etcd: meta/storageVersion"},
 		{"written by 3.5", put("cluster", "downgrade", `{"target-version":"","enabled":false}`), "written by a later version of etcd: cluster/downgrade"},
 		{"of a cluster of 3.6", put("cluster", "clusterVersion", "3.6.0"), "agreed on version 3.6.0"},
-		{"empty header", patch(0, string(make([]byte, 8192))), "the database file is damaged"},
-		{"truncated", func(t *testing.T, path string) { require.NoError(t, os.Truncate(path, 8192)) }, "its end is missing"},
-		{"empty pages", patch(8192, string(make([]byte, 1<<16))), "says that it is page 0"},
+		{"empty header", patch(0, string(make([]byte, header))), "the database file is damaged"},
+		{"truncated", func(t *testing.T, path string) { require.NoError(t, os.Truncate(path, header)) }, "its end is missing"},
+		{"empty pages", patch(header, string(make([]byte, 1<<16))), "says that it is page 0"},
 		{"without a bucket", change(func(tx *bolt.Tx) error { return tx.DeleteBucket([]byte("key")) }), "not the bucket key"},
 		{"an invalid record", put("key", "\x00\x00\x00\x00\x00\x00\x00\x09_\x00\x00\x00\x00\x00\x00\x00\x63", "\x0a\x09k"), "record 9.99 is not a key-value"},
 		{"a key that is not a revision", put("key", "k", "v"), "is not a revision"},
