@@ -2,9 +2,6 @@ module insideetcd
 
 go 1.26.0
 
-// Some CAs have issued certificates with negative serial numbers, and etcd 3.4 accepts them.
-godebug x509negativeserial=1
-
 require (
 	github.com/anishathalye/porcupine v1.3.1
 	github.com/bufbuild/protocompile v0.14.1

@@ -95,8 +95,6 @@ func TestClientCertificatesAreChecked(t *testing.T) {
 			client(ca, testcert.Name{CN: "Acme, Inc."}), false},
 		{"no common name, and a trailing comma in the list", func(i *TLSInfo) { i.AllowedCN = "bob," },
 			client(ca, testcert.Name{}), true},
-		{"a negative serial number", nil,
-			client(ca, testcert.Name{Edit: func(c *x509.Certificate) { c.SerialNumber.SetInt64(-5) }}), false},
 		{"an allowed host name at another address", func(i *TLSInfo) { i.AllowedHostname = "10.9.8.7" },
 			client(ca, testcert.Name{IPs: []string{"10.9.8.7"}}), true},
 		{"one of the allowed host names", func(i *TLSInfo) { i.AllowedHostname = "bob.example,alice.example" },
@@ -129,6 +127,14 @@ func TestClientCertificatesAreChecked(t *testing.T) {
 	}
 	trustsForeignCA := TLSInfo{CertFile: serverCert, KeyFile: serverKey, TrustedCAFile: foreign.File}
 	require.Error(t, get(t, serveTLS(t, server, nil), trustsForeignCA), "a server signed by another CA")
+}
+
+// Go refuses a negative serial number unless GODEBUG allows it. See NEGATIVE-SERIAL in final/DIFFERS.md.
+func TestANegativeSerialNumberIsRefused(t *testing.T) {
+	negative := func(c *x509.Certificate) { c.SerialNumber.SetInt64(-5) }
+	cert, key := testcert.NewCA(t, "ca").Issue(t, testcert.Name{Edit: negative})
+	_, err := NewTransport(Client{TLS: TLSInfo{CertFile: cert, KeyFile: key}})
+	require.ErrorContains(t, err, "negative serial")
 }
 
 // Regression A5: a revoked certificate is refused by every listener, however it is wrapped, and

@@ -144,7 +144,6 @@ func (p pki) chainsAndTimes(t *testing.T) []certificateRow {
 		issued(t, "for servers only", p.root, testcert.Name{Edit: purposes(x509.ExtKeyUsageServerAuth)}),
 		issued(t, "for clients only", p.root, testcert.Name{Edit: purposes(x509.ExtKeyUsageClientAuth)}),
 		issued(t, "for any purpose", p.root, testcert.Name{Edit: purposes()}),
-		issued(t, "a negative serial number", p.root, testcert.Name{Edit: serial(-5)}),
 	}
 }
 
@@ -157,7 +156,7 @@ func (p pki) revocations(t *testing.T) []certificateRow {
 		return row
 	}
 	a, b, unsigned := leaf(p.root, 7), leaf(p.root, 8), leaf(p.noCRLSign, 7)
-	below, negative := leaf(p.between, 7, p.between.File), leaf(p.root, -5)
+	below := leaf(p.between, 7, p.between.File)
 	text, err := os.ReadFile(p.root.Revoke(t, a.cert))
 	require.NoError(t, err)
 	block, _ := pem.Decode(text)
@@ -171,7 +170,6 @@ func (p pki) revocations(t *testing.T) []certificateRow {
 		with(b, "another is revoked, version 1", p.root.RevokeV1(t, a.cert)),
 		with(b, "a list and then a certificate", p.root.Revoke(t, a.cert), p.root.File),
 		with(b, "a damaged list", fileWith(t, "damaged")),
-		with(negative, "revoked, a negative serial number", p.root.Revoke(t, negative.cert)),
 		with(unsigned, "revoked by a CA without cRLSign", p.noCRLSign.Revoke(t, unsigned.cert)),
 		with(a, "revoked with another key of the CA", testcert.NewCA(t, "root").Revoke(t, a.cert)),
 		with(a, "revoked by a separate signer of lists", p.root.NewCA(t, "lists").Revoke(t, a.cert)),
