@@ -78,6 +78,12 @@ func Flag(f *flag.FlagSet) *Language {
 	return &l
 }
 
+// IsChosen reports whether the command line that f has parsed includes the -lang flag.
+func IsChosen(f *flag.FlagSet) (isChosen bool) {
+	f.Visit(func(given *flag.Flag) { isChosen = isChosen || given.Name == "lang" })
+	return isChosen
+}
+
 // Preferred returns the language named by the first of LC_ALL, LC_MESSAGES and LANG that is set. On
 // Windows it falls back to the system's language. Any language other than Chinese yields English.
 func Preferred() Language {

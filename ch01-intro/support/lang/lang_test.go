@@ -43,7 +43,9 @@ func TestTheFlagOverridesTheEnvironment(t *testing.T) {
 	flags.SetOutput(io.Discard)
 	l := Flag(flags)
 	require.Equal(t, Traditional, *l)
+	require.False(t, IsChosen(flags))
 	require.NoError(t, flags.Parse([]string{"-lang", "en"}))
+	require.True(t, IsChosen(flags))
 	require.Equal(t, English, *l)
 	require.ErrorContains(t, flags.Parse([]string{"-lang", "fr"}), `"fr" is not one of en, zh-CN and zh-TW`)
 }

@@ -97,7 +97,8 @@ type options struct {
 	use     map[int]string // the programs from -use, by member number
 	flags   []string       // extra etcd flags for all members
 
-	language lang.Language
+	language         lang.Language
+	isLanguageChosen bool // whether -lang was given
 }
 
 // allRun reports whether every member runs the given program.
@@ -167,6 +168,7 @@ func parse(fs *flag.FlagSet, args []string, port int, out io.Writer) (o options,
 	if err := fs.Parse(args); err != nil {
 		return o, err
 	}
+	o.isLanguageChosen = lang.IsChosen(fs)
 
 	if fs.NArg() > 0 {
 		return o, fmt.Errorf("%q is not a flag; write storm or drill NAME before the flags, or %s",

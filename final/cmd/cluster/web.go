@@ -21,6 +21,7 @@ import (
 // port if that one is taken.
 func servePages(o options, site companion.Options, s *screen) (url string, stop func(), err error) {
 	site.Root, site.Language, site.Host = o.root, o.language, o.host
+	site.IsLanguageChosen = o.isLanguageChosen
 	site.ShowEtcd = true
 	pages := companion.New(site)
 	if o.port != 0 {

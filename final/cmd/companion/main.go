@@ -70,6 +70,7 @@ func run(root, host string, port int, open bool, l lang.Language, files []string
 		return err
 	}
 	options := companion.Options{Project: project, Root: root, Language: l, Host: host, ShowEtcd: true}
+	options.IsLanguageChosen = lang.IsChosen(flag.CommandLine)
 	if len(files) > 0 {
 		options.File, err = read(files)
 		if err != nil {

@@ -50,6 +50,8 @@ import (
 	"strings"
 	"sync"
 
+	"golang.org/x/text/language"
+
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch02-raft/sim/record"
 	"insideetcd/final/course/drill/incident"
@@ -76,8 +78,10 @@ type Options struct {
 	// Recorded, if not nil, returns the reader's latest recording of the book's etcd, with one element for each member.
 	Recorded func() []upstream.Recording
 
-	// Language is the language of the page that the browser is sent to first.
-	Language lang.Language
+	// Language is the language for addresses that name none. If it is English only by default, so that
+	// IsLanguageChosen is false, the browser's preference is used instead.
+	Language         lang.Language
+	IsLanguageChosen bool
 
 	// Cluster handles the requests under /members/, which come from the page that shows a running cluster; see
 	// final/cmd/cluster/web.go. It is nil if no cluster is running.
@@ -142,9 +146,11 @@ func New(o Options) http.Handler {
 // newMux routes all requests. Each page is served once under the prefix of each language.
 func (c *companion) newMux() *http.ServeMux {
 	mux := http.NewServeMux()
-	mux.Handle("GET /{$}", http.RedirectHandler(c.firstPage(), http.StatusFound))
+	mux.HandleFunc("GET /{$}", func(w http.ResponseWriter, r *http.Request) {
+		http.Redirect(w, r, c.firstPage(c.languageFor(r)), http.StatusFound)
+	})
 	mux.HandleFunc("GET /game", func(w http.ResponseWriter, r *http.Request) {
-		http.Redirect(w, r, "/"+c.Language.String()+r.URL.RequestURI(), http.StatusFound)
+		http.Redirect(w, r, "/"+c.languageFor(r).String()+r.URL.RequestURI(), http.StatusFound)
 	})
 	mux.Handle("GET /static/", http.FileServerFS(embedded))
 	mux.HandleFunc("GET /static/wasm/{file}", c.serveCompiled)
@@ -164,13 +170,29 @@ func (c *companion) newMux() *http.ServeMux {
 			})
 		}
 	}
-	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) { c.newPage(w, r, c.Language).notFound() })
+	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) { c.newPage(w, r, c.languageFor(r)).notFound() })
 	return mux
 }
 
+// languageFor returns the language for a request whose address names none. See Options.Language.
+func (c *companion) languageFor(r *http.Request) lang.Language {
+	l := c.Language
+	if c.IsLanguageChosen || l != lang.English {
+		return l
+	}
+
+	preferred, _, _ := language.ParseAcceptLanguage(r.Header.Get("Accept-Language")) // an invalid header is ignored
+	for _, tag := range preferred {
+		if l.Set(tag.String()) == nil {
+			break
+		}
+	}
+	return l
+}
+
 // firstPage returns the address to which the browser is sent first.
-func (c *companion) firstPage() string {
-	home := "/" + c.Language.String() + "/"
+func (c *companion) firstPage(l lang.Language) string {
+	home := "/" + l.String() + "/"
 	switch {
 	case c.Cluster != nil:
 		return home

@@ -198,6 +198,30 @@ func TestPagesExplainThatTheSourcesAreMissing(t *testing.T) {
 	assert.JSONEq(t, "[]", visit(pages, "/en/index.json").Body.String())
 }
 
+// The -lang flag comes first, then a Chinese locale, and then the browser's preference.
+func TestTheLanguageOfAnAddressThatNamesNone(t *testing.T) {
+	for _, c := range []struct {
+		options       Options
+		browser, want string
+	}{
+		{Options{}, "zh-CN,zh;q=0.9,en;q=0.8", "/zh-CN/"},
+		{Options{}, "fr,en;q=0.5,zh-HK;q=0.8", "/zh-TW/"},
+		{Options{}, "en-US,zh;q=0.9", "/en/"},
+		{Options{}, ";;", "/en/"},
+		{Options{Language: lang.Traditional}, "en", "/zh-TW/"},
+		{Options{IsLanguageChosen: true}, "zh-CN", "/en/"},
+	} {
+		pages := New(c.options)
+		for _, page := range []string{"", "game"} {
+			request := httptest.NewRequest("GET", "http://localhost:2378/"+page, nil)
+			request.Header.Set("Accept-Language", c.browser)
+			response := httptest.NewRecorder()
+			pages.ServeHTTP(response, request)
+			assert.Equal(t, c.want+page, response.Header().Get("Location"), c.browser)
+		}
+	}
+}
+
 func TestServeOpensAPortOrSuggestsAFreeOne(t *testing.T) {
 	// Port 0 selects any free port. lang.All[1] is Traditional Chinese, whose tag is zh-Hant.
 	first, stop, err := Serve(0, New(Options{Project: thisProject(), Language: lang.All[1]}))
