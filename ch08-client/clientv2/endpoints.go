@@ -62,6 +62,9 @@ func parseEndpoint(s string) (*url.URL, error) {
 		s = "http://" + s
 	}
 	u, err := url.Parse(s)
+	if err != nil && strings.Contains(s, "[") {
+		return nil, fmt.Errorf("client: endpoint %q: %w; remove the brackets unless they hold an IPv6 address", s, err)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("client: endpoint %q: %w", s, err)
 	}

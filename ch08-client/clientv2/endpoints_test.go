@@ -51,7 +51,9 @@ func TestEndpointsAreParsed(t *testing.T) {
 		_, err := New(Config{Endpoints: []string{raw}})
 		require.ErrorContains(t, err, "endpoint", "%q", raw)
 	}
-	_, err := New(Config{})
+	_, err := New(Config{Endpoints: []string{"http://[127.0.0.1]:2379"}})
+	require.ErrorContains(t, err, "remove the brackets")
+	_, err = New(Config{})
 	require.Equal(t, ErrNoEndpoints, err)
 }
 

@@ -35,7 +35,12 @@ func parseEndpoint(s string) endpoint {
 			return endpoint{network: "unix", address: strings.TrimPrefix(rest, "//"), secure: scheme == "unixs:"}
 		}
 	}
-	if u, err := url.Parse(s); err == nil && strings.Contains(s, "://") {
+
+	u, err := url.Parse(s)
+	if err != nil { // etcd 3.4 accepts brackets around any host, but Go now allows them only around IPv6
+		u, err = url.Parse(strings.NewReplacer("[", "", "]", "").Replace(s))
+	}
+	if err == nil && strings.Contains(s, "://") {
 		return endpoint{network: "tcp", address: u.Host, secure: u.Scheme == "https"}
 	}
 	return endpoint{network: "tcp", address: s}

@@ -87,13 +87,14 @@ func TestIsWrite(t *testing.T) {
 // Each expected endpoint has the network, the address, and whether the scheme calls for TLS.
 func TestParseEndpoint(t *testing.T) {
 	for in, want := range map[string]endpoint{
-		"127.0.0.1:2379":         {"tcp", "127.0.0.1:2379", false},
-		"http://127.0.0.1:2379":  {"tcp", "127.0.0.1:2379", false},
-		"https://etcd.host:2379": {"tcp", "etcd.host:2379", true},
-		"http://[::1]:2379/":     {"tcp", "[::1]:2379", false},
-		"unix:///run/etcd.sock":  {"unix", "/run/etcd.sock", false},
-		"unixs://localhost:1":    {"unix", "localhost:1", true},
-		"unix:etcd.sock":         {"unix", "etcd.sock", false},
+		"127.0.0.1:2379":           {"tcp", "127.0.0.1:2379", false},
+		"http://127.0.0.1:2379":    {"tcp", "127.0.0.1:2379", false},
+		"https://etcd.host:2379":   {"tcp", "etcd.host:2379", true},
+		"http://[::1]:2379/":       {"tcp", "[::1]:2379", false},
+		"https://[127.0.0.1]:2379": {"tcp", "127.0.0.1:2379", true},
+		"unix:///run/etcd.sock":    {"unix", "/run/etcd.sock", false},
+		"unixs://localhost:1":      {"unix", "localhost:1", true},
+		"unix:etcd.sock":           {"unix", "etcd.sock", false},
 	} {
 		require.Equal(t, want, parseEndpoint(in), in)
 	}

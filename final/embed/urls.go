@@ -116,13 +116,25 @@ func checkBind(u url.URL) error {
 	if u.Scheme == "unix" || u.Scheme == "unixs" {
 		return nil
 	}
+	if err := checkHost(u); err != nil {
+		return err
+	}
 
 	host, _, err := net.SplitHostPort(u.Host)
 	if err != nil {
 		return fmt.Errorf("missing port in given url to listen (%s)", u.String())
 	}
-	if host == "localhost" || host == "" || net.ParseIP(host) != nil {
+	if host == "localhost" || net.ParseIP(host) != nil {
 		return nil
 	}
 	return fmt.Errorf("expected IP in URL for binding (%s)", u.String())
+}
+
+// checkHost checks that an http or https URL has a host. Otherwise an unset variable, as in http://$IP:2379,
+// would open a port on every interface, or advertise an address that nobody can reach.
+func checkHost(u url.URL) error {
+	if u.Hostname() == "" && (u.Scheme == "http" || u.Scheme == "https") {
+		return fmt.Errorf("the host is missing in %s", u.String())
+	}
+	return nil
 }

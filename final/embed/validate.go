@@ -57,6 +57,14 @@ func (c *Config) checkURLs() error {
 		if _, err := transport.ParsePeerURL(u.String()); err != nil {
 			return fmt.Errorf("--initial-advertise-peer-urls: %w", err)
 		}
+		if err := checkHost(u); err != nil {
+			return fmt.Errorf("--initial-advertise-peer-urls: %w", err)
+		}
+	}
+	for _, u := range c.AdvertiseClientUrls {
+		if err := checkHost(u); err != nil {
+			return fmt.Errorf("--advertise-client-urls: %w", err)
+		}
 	}
 	return nil
 }

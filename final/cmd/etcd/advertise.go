@@ -16,20 +16,21 @@ import (
 
 // advertiseHost replaces localhost with host in the default advertised URLs, if the member listens on all
 // interfaces. etcd does the same, and many compose files rely on it. An empty host changes nothing.
+// If the peer URL has to stay at localhost, advertiseHost logs a warning.
 func advertiseHost(lg *slog.Logger, cfg *embed.Config, host string) {
-	if host == "" {
-		return
-	}
-
 	advertise := func(advertised, listened []url.URL) {
 		advertised[0].Host = net.JoinHostPort(host, listened[0].Port())
 		lg.Info("advertising the address of the default route's interface instead of localhost", "url", advertised[0].String())
 	}
-	if needsHost(cfg.AdvertisePeerUrls, cfg.ListenPeerUrls, embed.DefaultInitialAdvertisePeerURLs) &&
-		!joinsAsLocalhost(cfg) {
-		advertise(cfg.AdvertisePeerUrls, cfg.ListenPeerUrls)
+	if needsHost(cfg.AdvertisePeerUrls, cfg.ListenPeerUrls, embed.DefaultInitialAdvertisePeerURLs) {
+		if host == "" || joinsAsLocalhost(cfg) {
+			lg.Warn("members on other hosts cannot join while this member's peer URL is at localhost; " +
+				"before adding one, check 'etcdctl member list', and correct the URL with 'etcdctl member update'")
+		} else {
+			advertise(cfg.AdvertisePeerUrls, cfg.ListenPeerUrls)
+		}
 	}
-	if needsHost(cfg.AdvertiseClientUrls, cfg.ListenClientUrls, embed.DefaultAdvertiseClientURLs) {
+	if host != "" && needsHost(cfg.AdvertiseClientUrls, cfg.ListenClientUrls, embed.DefaultAdvertiseClientURLs) {
 		advertise(cfg.AdvertiseClientUrls, cfg.ListenClientUrls)
 	}
 }

@@ -33,6 +33,8 @@ func TestAMemberThatListensEverywhereAdvertisesItsHost(t *testing.T) {
 
 			require.Equal(t, c.peerURL, cfg.AdvertisePeerUrls[0].String())
 			require.Equal(t, c.clientURL, cfg.AdvertiseClientUrls[0].String())
+			isUnreachable := strings.Contains(c.flags, peers) && c.peerURL == localPeer
+			require.Equal(t, isUnreachable, strings.Contains(log.String(), "other hosts cannot join"), "whether it warns")
 			for _, url := range []string{c.peerURL, c.clientURL} {
 				require.Equal(t, strings.Contains(url, ":123"), strings.Contains(log.String(), url), "whether %s is logged", url)
 			}
