@@ -82,7 +82,7 @@ func (s *EtcdServer) apply(entries []raftpb.Entry) error {
 		}
 
 		s.snapshots.bytes += len(e.Data)
-		s.applied.advance(e.Index)
+		s.applied.advance(e.Index, e.Term)
 		s.Cfg.Hop.At(hop.Applied, hop.IDs{Request: out.Request, Term: e.Term, Index: e.Index})
 		if out.NoSpace {
 			s.raiseNoSpace(out.Request, out.Result)
@@ -233,6 +233,7 @@ func (q *applyQueue) take() toApply {
 //  2. No goroutine is left waiting for an index that has been applied.
 type appliedIndex struct {
 	index   atomic.Uint64 // written only with mu held
+	term    atomic.Uint64 // the term of the entry at index
 	mu      sync.Mutex
 	waiting []appliedWaiter
 }
@@ -243,10 +244,11 @@ type appliedWaiter struct {
 }
 
 // advance records that every entry up to index has been applied, and wakes the goroutines that are
-// waiting for any of those entries.
-func (a *appliedIndex) advance(index uint64) {
+// waiting for any of those entries. The term is that of the entry at index.
+func (a *appliedIndex) advance(index, term uint64) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	a.term.Store(term) // comes first, so that whoever sees the new index also sees its term
 	a.index.Store(index)
 
 	left := a.waiting[:0]

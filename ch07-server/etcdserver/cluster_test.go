@@ -162,6 +162,46 @@ func putUntilLogIsCut(t testing.TB, index uint64, members ...*EtcdServer) {
 	}
 }
 
+// Clients see the term of the last applied entry, which a member's own campaigns do not change.
+func TestCampaignsDoNotChangeTheAppliedTerm(t *testing.T) {
+	inCluster(t, 3, func(t *testing.T, c *testCluster, members []*EtcdServer) {
+		term := members[0].Term()
+		c.cut(members[0])
+		time.Sleep(20 * time.Second)
+		require.Greater(t, members[0].Term(), term, "the member has campaigned")
+		require.Equal(t, term, members[0].AppliedTerm())
+	})
+}
+
+// A member that has installed a snapshot, or starts from one, shows its term until it applies another entry.
+func TestASnapshotSetsTheAppliedTerm(t *testing.T) {
+	withPreVote := func(cfg ServerConfig) ServerConfig { // so that a member's return causes no election
+		cfg.PreVote = true
+		return cfg
+	}
+	inClusterOf(t, 3, withPreVote, func(t *testing.T, c *testCluster, members []*EtcdServer) {
+		first, followers := leaderOf(members)
+		lagging, second := followers[0], followers[1]
+		c.cut(lagging)
+		time.Sleep(20 * time.Second)
+		require.NoError(t, first.MoveLeader(t.Context(), second.ID()))
+		putUntilLogIsCut(t, lagging.AppliedIndex(), second, first)
+		c.heal(lagging)
+		time.Sleep(10 * time.Second)
+		snapshotTerm := second.Term()
+		require.Equal(t, snapshotTerm, lagging.AppliedTerm())
+
+		// After one more election, the member's HardState has a higher term than its snapshot.
+		require.NoError(t, second.MoveLeader(t.Context(), first.ID()))
+		time.Sleep(time.Second)
+		c.stop(lagging.Cfg.Name)
+		restarted, err := NewServer(lagging.Cfg)
+		require.NoError(t, err)
+		defer restarted.Stop()
+		require.Equal(t, snapshotTerm, restarted.AppliedTerm())
+	})
+}
+
 func TestAFollowerThatFellFarBehindGetsASnapshot(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c *testCluster, members []*EtcdServer) {
 		leader, followers := leaderOf(members)

@@ -178,9 +178,9 @@ func TestAReadWaitsUntilItsIndexIsApplied(t *testing.T) {
 		read := startCall(readOf(s, t))
 		confirm(s, <-node.asked, s.AppliedIndex()+2)
 		read.waits(t, "its index is not applied")
-		s.applied.advance(s.AppliedIndex() + 1)
+		s.applied.advance(s.AppliedIndex()+1, s.AppliedTerm())
 		read.waits(t, "one entry is still missing")
-		s.applied.advance(s.AppliedIndex() + 1)
+		s.applied.advance(s.AppliedIndex()+1, s.AppliedTerm())
 		require.NoError(t, read.returned(t, "its index is applied"))
 	})
 }

@@ -129,7 +129,7 @@ func newEtcdServer(cfg ServerConfig, b *bootstrapped) (*EtcdServer, error) {
 		RetryDelay: 2 * cfg.ReqTimeout(),
 	}
 	s.duties = newDuties(s)
-	s.applied.advance(s.machine.Applied().Index)
+	s.applied.advance(s.machine.Applied().Index, s.machine.Applied().Term)
 	return s, nil
 }
 
@@ -274,8 +274,12 @@ func (s *EtcdServer) ClusterID() ids.ID { return s.Cluster().ID() }
 // Leader returns the leader's ID, or 0 if this member knows of no leader.
 func (s *EtcdServer) Leader() ids.ID { return ids.ID(s.r.lead.Load()) }
 
-// Term returns the current Raft term.
+// Term returns the current Raft term. It rises with every campaign of a member that is cut off.
 func (s *EtcdServer) Term() uint64 { return s.r.term.Load() }
+
+// AppliedTerm returns the term of the last entry that has been applied. As in etcd, this is the term
+// that clients see. Some of them reject any member whose term is below the highest that they have seen.
+func (s *EtcdServer) AppliedTerm() uint64 { return s.applied.term.Load() }
 
 // CommittedIndex returns the index of the last committed entry that was passed to the apply loop.
 func (s *EtcdServer) CommittedIndex() uint64 { return s.r.committedIndex.Load() }

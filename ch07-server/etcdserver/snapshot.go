@@ -233,7 +233,7 @@ func (s *EtcdServer) applySnapshot(sn receivedSnapshot) error {
 	s.transport.RemoveAllPeers()
 	s.connectMembers()
 	s.snapshots.last = index
-	s.applied.advance(index)
+	s.applied.advance(index, sn.Metadata.Term)
 	s.repeatAnnouncement()
 	s.lg.Info("applied a snapshot", "snapshot-index", index)
 	if s.Cluster().IsIDRemoved(s.id) {

@@ -84,7 +84,7 @@ func TestFewLargeEntriesAreKeptAfterASnapshot(t *testing.T) {
 	for index := range uint64(20) {
 		require.NoError(t, m.r.raftStorage.Append([]raftpb.Entry{{Index: index + 1, Term: manualTerm, Data: large}}))
 	}
-	m.applied.advance(20)
+	m.applied.advance(20, manualTerm)
 	require.NoError(t, m.snapshots.cutLog(18))
 	first, err := m.r.raftStorage.FirstIndex()
 	require.NoError(t, err)

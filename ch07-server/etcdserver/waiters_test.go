@@ -45,13 +45,13 @@ func TestWaitingForTheAppliedIndex(t *testing.T) {
 	}
 	var a appliedIndex
 	five, seven := a.reached(5), a.reached(7)
-	a.advance(4)
+	a.advance(4, 1)
 	require.False(t, closed(five))
-	a.advance(6)
+	a.advance(6, 1)
 	require.True(t, closed(five))
 	require.False(t, closed(seven))
 	require.True(t, closed(a.reached(6)), "an applied index needs no waiting")
-	a.advance(7)
+	a.advance(7, 1)
 	require.True(t, closed(seven))
 }
 

@@ -5,8 +5,8 @@ import (
 	"insideetcd/ch06-storage/mvcc"
 )
 
-// header fills in response headers, which identify the cluster and the member and carry the current
-// Raft term and store revision.
+// header fills in response headers, which identify the cluster and the member and carry the store's
+// revision and the Raft term of the last applied entry.
 type header struct {
 	clusterID, memberID uint64
 	raft                RaftStatus
@@ -48,6 +48,6 @@ func complete[Resp interface{ GetHeader() *pb.ResponseHeader }](h *header, resp 
 func (h *header) identify(rh *pb.ResponseHeader) *pb.ResponseHeader {
 	rh.ClusterId = h.clusterID
 	rh.MemberId = h.memberID
-	rh.RaftTerm = h.raft.Term()
+	rh.RaftTerm = h.raft.AppliedTerm()
 	return rh
 }

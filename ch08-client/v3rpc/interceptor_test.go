@@ -36,7 +36,7 @@ type member struct {
 func (m *member) ID() ids.ID                { return 1 }
 func (m *member) ClusterID() ids.ID         { return 2 }
 func (m *member) Leader() ids.ID            { return m.leader }
-func (m *member) Term() uint64              { return 3 }
+func (m *member) AppliedTerm() uint64       { return 3 }
 func (m *member) CommittedIndex() uint64    { return 0 }
 func (m *member) AppliedIndex() uint64      { return 0 }
 func (m *member) IsLearner() bool           { return m.learner }

@@ -35,8 +35,11 @@ func (s *recipes) session(ctx context.Context, lease int64) (*concurrency.Sessio
 // wait returns the context for a call that may block for a long time. Like the context of a stream,
 // this context is canceled when the server stops, and it keeps the client's identity after the client's
 // auth token expires. The handler must pass the context to s.ends.leave when the call is over.
+//
+// As in etcd, the call outlasts the loss of the leader, even if its client requires one. Without a
+// leader, the caller's key could not be deleted, so the caller would later own the lock without knowing it.
 func (s *recipes) wait(ctx context.Context) *guardedContext {
-	return s.ends.join(s.authorizer.KeepIdentity(ctx), wantsLeader(ctx))
+	return s.ends.join(s.authorizer.KeepIdentity(ctx), false)
 }
 
 // reason returns the error to report for a call that failed with err. If the server canceled ctx, the

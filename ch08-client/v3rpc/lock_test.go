@@ -7,9 +7,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/metadata"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
+	"insideetcd/ch01-intro/api/v3electionpb"
 	"insideetcd/ch01-intro/api/v3lockpb"
+	"insideetcd/ch08-client/v3rpc/rpctypes"
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
@@ -76,4 +79,43 @@ func TestALockCallFailsAtAMemberWithoutAMajority(t *testing.T) {
 		_, err := lockWithin(time.Minute, c.conns[c.late], 1)
 		require.ErrorContains(t, err, "etcdserver: request timed out")
 	})
+}
+
+// The metadata hasleader must not end a call that is already waiting. Its key would stay in the queue, so the
+// client would get the lock, or win the election, without knowing it.
+func TestWaitersOutlastTheLossOfTheLeader(t *testing.T) {
+	const holder, waiter = 1, 2 // the leases of two clients
+	for name, wait := range map[string]func(context.Context, *grpc.ClientConn, int64) error{
+		"Lock": func(ctx context.Context, conn *grpc.ClientConn, lease int64) error {
+			_, err := stub.NewLockClient(conn).Lock(ctx, &v3lockpb.LockRequest{Name: []byte("job"), Lease: lease})
+			return err
+		},
+		"Campaign": func(ctx context.Context, conn *grpc.ClientConn, lease int64) error {
+			request := &v3electionpb.CampaignRequest{Name: []byte("job"), Lease: lease}
+			_, err := stub.NewElectionClient(conn).Campaign(ctx, request)
+			return err
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inCluster(t, 0, 0, func(t *testing.T, c *cluster) { // Nothing is delayed, so c.late is just a follower.
+				ctx := metadata.AppendToOutgoingContext(t.Context(), "hasleader", "true")
+				conn, follower := c.conns[c.late], c.members[c.late].Cfg.Name
+				grantLeases(t, conn, holder, waiter)
+				require.NoError(t, wait(ctx, conn, holder))
+				waited := make(chan error, 1)
+				go func() { waited <- wait(ctx, conn, waiter) }()
+				time.Sleep(time.Second)
+
+				c.network.Cut(follower)
+				time.Sleep(20 * time.Second)
+				require.ErrorIs(t, wait(ctx, conn, holder), rpctypes.ErrGRPCNoLeader, "a new call is refused")
+				c.network.Heal(follower)
+				time.Sleep(20 * time.Second)
+
+				_, err := stub.NewLeaseClient(conn).LeaseRevoke(ctx, &pb.LeaseRevokeRequest{ID: holder})
+				require.NoError(t, err)
+				require.NoError(t, <-waited)
+			})
+		})
+	}
 }

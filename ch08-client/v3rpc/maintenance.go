@@ -44,7 +44,7 @@ func (s *maintenanceServer) Status(context.Context, *pb.StatusRequest) (*pb.Stat
 		Leader:           uint64(s.raft.Leader()),
 		RaftIndex:        s.raft.CommittedIndex(),
 		RaftAppliedIndex: s.raft.AppliedIndex(),
-		RaftTerm:         s.raft.Term(),
+		RaftTerm:         s.raft.AppliedTerm(),
 		IsLearner:        s.raft.IsLearner(),
 	}
 	if emulates36(s.raft) {

@@ -30,7 +30,7 @@ type RaftStatus interface {
 	ID() ids.ID
 	ClusterID() ids.ID
 	Leader() ids.ID // returns 0 if no leader is known
-	Term() uint64
+	AppliedTerm() uint64
 	CommittedIndex() uint64
 	AppliedIndex() uint64
 	IsLearner() bool

@@ -30,7 +30,7 @@ type Server interface {
 	ID() ids.ID
 	ClusterID() ids.ID
 	Leader() ids.ID // 0 if no leader is known
-	Term() uint64
+	AppliedTerm() uint64
 	CommittedIndex() uint64
 
 	// Members returns the members, sorted by ID.

@@ -84,9 +84,9 @@ func (m *testMember) WatchV2(path string, recursive, stream bool, since uint64) 
 	return m.tree.Watch(path, recursive, stream, since)
 }
 
-func (m *testMember) ID() ids.ID        { return localID }
-func (m *testMember) ClusterID() ids.ID { return m.cluster.ID() }
-func (m *testMember) Term() uint64      { return 2 }
+func (m *testMember) ID() ids.ID          { return localID }
+func (m *testMember) ClusterID() ids.ID   { return m.cluster.ID() }
+func (m *testMember) AppliedTerm() uint64 { return 2 }
 
 func (m *testMember) Leader() ids.ID {
 	m.mu.Lock()

@@ -108,7 +108,7 @@ func (h *keysHandler) setIndexHeaders(w http.ResponseWriter, etcdIndex uint64) {
 	header.Set("Content-Type", "application/json")
 	header.Set("X-Etcd-Index", strconv.FormatUint(etcdIndex, 10))
 	header.Set("X-Raft-Index", strconv.FormatUint(h.server.CommittedIndex(), 10))
-	header.Set("X-Raft-Term", strconv.FormatUint(h.server.Term(), 10))
+	header.Set("X-Raft-Term", strconv.FormatUint(h.server.AppliedTerm(), 10))
 }
 
 // asKeyError converts err into the error that the client sees. For an error from the v2 tree, it
@@ -170,6 +170,11 @@ func (h *keysHandler) handleKeyWatch(w http.ResponseWriter, r *http.Request, q *
 		if !q.Stream || conn.Flush() != nil {
 			return
 		}
+	}
+
+	// As in etcd, a server that stops breaks the response off, so that the client tries another member.
+	if h.serving.Err() != nil {
+		panic(http.ErrAbortHandler)
 	}
 }
 

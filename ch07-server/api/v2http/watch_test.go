@@ -131,14 +131,18 @@ func TestWatchersAreRemoved(t *testing.T) {
 	http.DefaultClient.CloseIdleConnections()
 }
 
-// Stopping the server must end the response of a streaming watch, and must remove the watcher.
+// Stopping the server must remove the watcher, and must break its response off. A client would take a complete
+// response without an event for invalid JSON, instead of trying another member.
 func TestWatchesEndWithTheServer(t *testing.T) {
-	m := newTestMember(t)
-	at, stop := m.serve()
-	w := watch(t, at, "/a", "stream=true")
-	stop()
-	require.Equal(t, "end", w.next()) // w.next() returns "end" when the response has ended.
-	require.Zero(t, m.watchers())
+	for _, form := range []string{"", "stream=true"} {
+		m := newTestMember(t)
+		at, stop := m.serve()
+		w := watch(t, at, "/a", form)
+		stop()
+		_, err := io.ReadAll(w.lines)
+		require.ErrorIs(t, err, io.ErrUnexpectedEOF)
+		require.Zero(t, m.watchers())
+	}
 }
 
 // Watchers that receive the same event must share one JSON encoding of it, which encodedEvents caches.

@@ -148,6 +148,26 @@ func TestAStreamErrorReachesTheClient(t *testing.T) {
 	u.waitEnd(t)
 }
 
+// The fake server has no leases, so it ends each stream while the gateway is still passing on the requests in
+// the body. That must not affect the next call on the connection.
+func TestAStreamThatEndsEarlyDoesNotAffectTheNext(t *testing.T) {
+	_, address := serving(t, 1<<20)
+	conn, err := net.Dial("tcp", address)
+	require.NoError(t, err)
+	defer conn.Close()
+
+	body := strings.Repeat(`{"ID":"5"}`, 1000)
+	responses := bufio.NewReader(conn)
+	for range 100 {
+		_, err := fmt.Fprintf(conn, "POST /v3/lease/keepalive HTTP/1.1\r\nHost: x\r\nContent-Length: %d\r\n\r\n%s", len(body), body)
+		require.NoError(t, err)
+		response, err := http.ReadResponse(responses, nil)
+		require.NoError(t, err)
+		require.NoError(t, response.Body.Close())
+		require.Equal(t, http.StatusNotImplemented, response.StatusCode)
+	}
+}
+
 // A watch ends when its connection is closed, not when the request body has been read to its end.
 func TestAWatchContinuesAfterTheEndOfItsBody(t *testing.T) {
 	u, address := serving(t, 1<<20)
@@ -191,9 +211,9 @@ func TestUnusualRequests(t *testing.T) {
 		// The gateway accepts this request. The error comes from the fake server, which has no Txn method.
 		{"null in a list", exchange{path: "/v3/kv/txn", body: `{"success":[null]}`}, 501, "not implemented"},
 		{"too large", exchange{path: "/v3/kv/put", body: `{"key":"` + strings.Repeat("A", 5000) + `"}`},
-			400, errTooLarge.Error()},
+			429, `is too large","code":8`},
 		{"a stream, too large", exchange{path: "/v3/lease/keepalive", body: `{"a":"` + strings.Repeat("A", 5000)},
-			500, errTooLarge.Error()},
+			429, `is too large","code":8`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			c.x.method = http.MethodPost

@@ -68,21 +68,14 @@ func (h *Handler) call(w http.ResponseWriter, r *http.Request, rt route) {
 	}
 	defer cancel()
 
-	in := newInput(r.Body, h.maxBodyBytes)
 	switch {
 	case rt.clientStreams:
-		// The stream may end before the request body has been read. In HTTP/1 the connection must then
-		// be closed, or the rest of the body would be mistaken for the next request. An HTTP/2
-		// connection stays open, because a proxy may be using it for other clients.
-		if r.ProtoMajor == 1 {
-			w.Header().Set("Connection", "close")
-		}
-		err = h.bidi(ctx, cancel, w, in, rt)
+		err = h.bidi(ctx, cancel, w, r, rt)
 	case rt.serverStreams:
-		err = h.download(ctx, w, in, rt)
+		err = h.download(ctx, w, newInput(r.Body, h.maxBodyBytes), rt)
 	default:
 		var response []byte
-		response, err = h.unary(ctx, w, in, rt)
+		response, err = h.unary(ctx, w, newInput(r.Body, h.maxBodyBytes), rt)
 		if err == nil {
 			_, _ = w.Write(response) // fails only if the client is gone
 		}
@@ -158,7 +151,8 @@ type input struct {
 	failed  error // the read error, if any; never io.EOF
 }
 
-var errTooLarge = errors.New("the JSON value is too large")
+// errTooLarge has the code with which gRPC refuses a message that is too large.
+var errTooLarge = status.Error(codes.ResourceExhausted, "the JSON value is too large")
 
 // maxValues limits the number of JSON values in a request. A 4 MiB body could contain a million values,
 // and decoding each one takes about 256 bytes of memory. Only a transaction with far too many
@@ -208,6 +202,8 @@ func (in *input) only(kind protoreflect.MessageType) (protoreflect.Message, erro
 	switch {
 	case err == io.EOF:
 		return kind.New(), nil
+	case errors.Is(err, errTooLarge):
+		return nil, errTooLarge
 	case err != nil:
 		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}

@@ -196,6 +196,7 @@ func TestOnlyAuthenticatedStreamsProtectTheirConnections(t *testing.T) {
 		"an incomplete call":        calls(1, "KV/Put", 1, &pb.PutRequest{Key: []byte("a")}),
 		"a watch in JSON":           post("/v3/watch", `{"create_request":{"key":"YQ=="}}`, 0),
 		"an empty watch in JSON":    post("/v3/watch", "", 0),
+		"an incomplete JSON watch":  post("/v3/watch", `{"create_request":{"key":"YQ=="}}`, 1),
 		"an incomplete body":        post("/v2/keys/a", "value=", 1),
 		"a long poll of v2":         get("/v2/keys/a?wait=true"),
 		"a stream of v2":            get("/v2/keys/a?wait=true&stream=true"),
@@ -241,11 +242,13 @@ func TestAnIdleConnectionStaysOpenWhileThereIsRoom(t *testing.T) {
 }
 
 // While authentication is off, any open watch protects its connection from being closed to make room for a new
-// client. Here a gRPC watch and a JSON watch occupy the only two connections that the member allows.
+// client. Here a gRPC watch and two JSON watches occupy the only three connections that the member allows.
 func TestAWatcherKeepsItsConnection(t *testing.T) {
-	withLimits(t, 2, func(m *limited) {
-		m.dial(calls(1, "Watch/Watch", 0, watchOf([]byte("a"), 0)))       // one stream with a complete request
-		m.dial(post("/v3/watch", `{"create_request":{"key":"YQ=="}}`, 1)) // The body lacks 1 byte, so it stays open.
+	withLimits(t, 3, func(m *limited) {
+		const create = `{"create_request":{"key":"YQ=="}}`
+		m.dial(calls(1, "Watch/Watch", 0, watchOf([]byte("a"), 0))) // one stream with a complete request
+		m.dial(post("/v3/watch", create, 0))
+		m.dial(post("/v3/watch", create, 1<<20)) // The body lacks 1 MiB, so it stays open.
 		m.requireNoRoom()
 	})
 }

@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"bytes"
 	"context"
 	"io"
 	"net/http"
@@ -9,6 +10,9 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
+
+// shortBodyBytes is the size up to which the HTTP/1 body of a stream is read before the call begins.
+const shortBodyBytes = 64 << 10
 
 // download calls a method that has one request and a stream of responses.
 func (h *Handler) download(ctx context.Context, w http.ResponseWriter, in *input, rt route) error {
@@ -36,11 +40,13 @@ func (h *Handler) download(ctx context.Context, w http.ResponseWriter, in *input
 // so that it can still report an invalid request with an HTTP error status. The remaining requests are
 // read while the responses are being written.
 func (h *Handler) bidi(
-	ctx context.Context, cancel context.CancelFunc, w http.ResponseWriter, in *input, rt route,
+	ctx context.Context, cancel context.CancelFunc, w http.ResponseWriter, r *http.Request, rt route,
 ) error {
 	control := http.NewResponseController(w)
 	_ = control.EnableFullDuplex() // without it, responses start only after the body has ended
 
+	body, isComplete := streamBody(w, r)
+	in := newInput(body, h.maxBodyBytes)
 	first, err := in.next(rt.request)
 	if err != nil && err != io.EOF {
 		return err // not a gRPC status, so the code is Unknown, as in etcd 3.4
@@ -71,12 +77,38 @@ func (h *Handler) bidi(
 	select {
 	case <-sent:
 	default:
-		// The stream ended before the body did. A deadline in the past interrupts the pending read.
-		_ = control.SetReadDeadline(time.Unix(1, 0))
+		// The stream ended before the upload did. A deadline in the past interrupts a pending read, but
+		// it also makes an HTTP/1 connection unusable.
+		if !isComplete {
+			_ = control.SetReadDeadline(time.Unix(1, 0))
+		}
 		cancel()
 		<-sent
 	}
 	return err
+}
+
+// streamBody returns the body of a stream's request, and reports whether all of it has already been read.
+//
+// A stream may end before its body does. An HTTP/1 connection must then be closed, or the rest of the
+// body would be mistaken for the next request. But clients such as Patroni cannot end a watch whose
+// response says "Connection: close". A short body is therefore read in advance, so that its connection
+// can stay open. An HTTP/2 connection always stays open, because a proxy may be using it for other clients.
+func streamBody(w http.ResponseWriter, r *http.Request) (body io.Reader, isComplete bool) {
+	if r.ProtoMajor != 1 {
+		return r.Body, false
+	}
+
+	if r.ContentLength >= 0 && r.ContentLength <= shortBodyBytes {
+		data, err := io.ReadAll(r.Body)
+		if err != nil {
+			panic(http.ErrAbortHandler) // the client has gone, and net/http closes the connection
+		}
+		return bytes.NewReader(data), true
+	}
+
+	w.Header().Set("Connection", "close")
+	return r.Body, false
 }
 
 // upload sends the request m on the gRPC stream, followed by the remaining requests from the HTTP body.

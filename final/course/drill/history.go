@@ -127,7 +127,7 @@ func (m memberView) describe() (incident.Span, lang.Text) {
 
 	span, word := incident.Span{Role: "follower", Term: m.status.RaftTerm}, lang.Text{EN: "follower", ZH: "Follower"}
 	switch {
-	case m.status.Leader == 0: // without PreVote, its term rises every second or two
+	case m.status.Leader == 0: // its status does not show the term in which it is campaigning
 		span, word = incident.Span{Role: "candidate"}, lang.Text{EN: "no leader", ZH: "沒有Leader"}
 	case m.status.Leader == m.status.Header.MemberId:
 		span.Role, word = "leader", lang.Text{EN: "leader", ZH: "Leader"}

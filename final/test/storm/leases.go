@@ -83,7 +83,13 @@ func (c *client) burst(ctx context.Context, id clientv3.LeaseID) {
 // response after an election, because a new leader responds before it has caught up, as in etcd.
 func (s *storm) lookUp(ctx context.Context, m *member, id clientv3.LeaseID) error {
 	r, err := m.TimeToLive(ctx, id)
-	if err == nil && r.GrantedTTL == 0 && r.RaftTerm == s.settledTerm.Load() {
+	if err != nil || r.GrantedTTL != 0 {
+		return err
+	}
+
+	// A header shows a new term only once the member has applied an entry of it. A linearizable read waits for that.
+	read, err := m.Get(ctx, "calm")
+	if err == nil && read.Header.RaftTerm == s.settledTerm.Load() {
 		return rpctypes.ErrLeaseNotFound
 	}
 	return err
