@@ -76,23 +76,30 @@ func TestAPutReportsItsRevisionAndPrevKv(t *testing.T) {
 	expect(s, ruleResponse, "PrevKv", "none", show(r.PrevKv))
 }
 
-// In the example store, a has the value z and no lease. The last put sets neither IgnoreValue nor IgnoreLease, so it
-// replaces the value and drops the lease.
+// In the example store, a has the value z and no lease. The last two puts set neither IgnoreValue nor IgnoreLease,
+// so they drop the lease and replace the value, even with an empty one.
 func TestAPutCanKeepValueOrLease(t *testing.T) {
 	s := example(t)
 	state := func() string {
-		return fmt.Sprintf("value %s, lease %d", s.get("a").GetValue(), s.get("a").GetLease())
+		return fmt.Sprintf("value %q, lease %d", s.get("a").GetValue(), s.get("a").GetLease())
 	}
 	s.do(&pb.LeaseGrantRequest{ID: 9}, lang.Text{EN: "grant lease 9", ZH: "申請租約9"})
 
 	keepValue := &pb.PutRequest{Key: []byte("a"), Lease: 9, IgnoreValue: true}
 	s.do(keepValue, lang.Text{EN: "put a, with lease 9 and IgnoreValue", ZH: "寫入a，帶上租約9，IgnoreValue為true"})
-	expect(s, ruleKeep, "a", "value z, lease 9", state())
+	expect(s, ruleKeep, "a", `value "z", lease 9`, state())
 
 	keepLease := &pb.PutRequest{Key: []byte("a"), Value: []byte("v"), IgnoreLease: true}
 	s.do(keepLease, lang.Text{EN: "put a = v, with IgnoreLease", ZH: "寫入a = v，IgnoreLease為true"})
-	expect(s, ruleKeep, "a", "value v, lease 9", state())
+	expect(s, ruleKeep, "a", `value "v", lease 9`, state())
+
+	keepBoth := &pb.PutRequest{Key: []byte("a"), IgnoreValue: true, IgnoreLease: true}
+	s.do(keepBoth, lang.Text{EN: "put a, with IgnoreValue and IgnoreLease", ZH: "寫入a，IgnoreValue和IgnoreLease都為true"})
+	expect(s, ruleKeep, "a", `value "v", lease 9`, state())
 
 	s.put("a", "w")
-	expect(s, ruleKeep, "a", "value w, lease 0", state())
+	expect(s, ruleKeep, "a", `value "w", lease 0`, state())
+
+	s.put("a", "")
+	expect(s, ruleKeep, "a", `value "", lease 0`, state())
 }
