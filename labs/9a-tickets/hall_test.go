@@ -110,6 +110,13 @@ type visitKey struct{}
 
 const maxRequests = 100
 
+var callIsBlocked = lang.Text{
+	EN: "%s has not returned after %v, because this call or a concurrent one is blocked, or is in an endless loop.\n" +
+		"Offices share nothing but etcd, so one must not wait for another on a package-level lock or channel (task 9A.2).",
+	ZH: "%s過了%v還沒有傳回：這次呼叫或者同時進行的另一次呼叫阻塞了，也可能陷入了無窮迴圈。\n" +
+		"售票處之間只共用etcd，不能用全局的鎖或channel互相等待（任務9A.2）。",
+}
+
 // ask calls a method of an office as a customer would, which means that it retries after each error from the
 // cluster. It returns the seat.
 func (h *hall) ask(name string, method func(office.Office, context.Context, office.Order) (int, error), v *visit) int {
@@ -120,8 +127,9 @@ func (h *hall) ask(name string, method func(office.Office, context.Context, offi
 		v.name = explain.Sprintf(lang.Text{EN: "%s via %s", ZH: "%[2]s上的%[1]s"}, v.name, h.members[v.office].Name)
 	}
 
-	// Only a panic can end a loop that sends no requests.
-	watchdog := time.AfterFunc(timeout, func() { panic(v.name + ": " + ruleResponds) })
+	// Only a panic can end a call that is blocked, or a loop that sends no requests. If calls overlap, the oldest
+	// one times out first, although the test may be delaying it to wait for the one that is blocked.
+	watchdog := time.AfterFunc(timeout, func() { panic(explain.Sprintf(callIsBlocked, v.name, timeout)) })
 	defer watchdog.Stop()
 
 	ctx := context.WithValue(h.T.Context(), visitKey{}, v)
