@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"insideetcd/labs/internal/module"
+	"insideetcd/labs/internal/texts"
 	"insideetcd/labs/internal/track"
 )
 
@@ -64,7 +65,7 @@ func addCommit(ctx context.Context, archive *zip.Writer, root string) error {
 	packed, err := commandOutput(ctx, root,
 		"git", "archive", "--format=zip", "HEAD", "go.mod", "go.sum", "ch[0-9]*", "final", "labs")
 	if err != nil {
-		return err
+		return texts.Errorf(texts.ExportNeedsClone, err)
 	}
 	commit, err := zip.NewReader(bytes.NewReader(packed), int64(len(packed)))
 	if err != nil {

@@ -95,6 +95,10 @@ var (
 		EN: "usage: go run ./labs export gradescope LAB [-o FILE]",
 		ZH: "用法：go run ./labs export gradescope 實驗 [-o 檔案]",
 	}
+	ExportNeedsClone = lang.Text{
+		EN: "The autograder is made from the latest commit, so this command needs git, and a clone that `git clone` has created. A downloaded zip file of the project has no commits.\n  %v",
+		ZH: "自動評分包是用最新的commit生成的，所以要裝好git，並且用`git clone`下載本專案。直接下載的zip檔案裡沒有commit。\n  %v",
+	}
 	FlagZip  = lang.Text{EN: "name of the zip `file`", ZH: "zip`檔案`的名稱"}
 	Exported = lang.Text{EN: "The autograder for commit %.7s is in %s", ZH: "commit %.7s的自動評分程式已寫入%s"}
 )
