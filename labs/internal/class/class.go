@@ -2,12 +2,14 @@
 package class
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"slices"
 	"strings"
@@ -142,49 +144,88 @@ func (c Class) collect(dir string) (Table, error) {
 	}
 
 	var table, unassigned Table
-	files := map[string][]string{}
+	rows := map[string]Table{}
 	for _, e := range entries {
 		if strings.HasPrefix(e.Name(), ".") {
 			continue
 		}
-		if student, err := c.owner(filepath.Join(dir, e.Name())); err != nil {
+		if student, doubt, err := c.owner(dir, e); err != nil {
 			unassigned = append(unassigned, &Row{File: e.Name(), Problem: texts.Of(err, c.In)})
 		} else {
-			files[student] = append(files[student], e.Name())
+			rows[student] = append(rows[student], &Row{Student: student, File: e.Name(), doubt: doubt})
 		}
 	}
 
 	for _, student := range c.Students {
-		if len(files[student]) == 0 {
+		if len(rows[student]) == 0 {
 			table = append(table, &Row{Student: student, Problem: c.say(texts.NotHandedIn)})
 		}
-		for _, file := range files[student] {
-			table = append(table, &Row{Student: student, File: file, submissions: len(files[student])})
+		for _, row := range rows[student] {
+			row.submissions = len(rows[student])
+			table = append(table, row)
 		}
 	}
 	return append(table, unassigned...), nil
 }
 
-// owner returns the ID of the student who made the submission at the given path. If the file name is a
-// student's ID, that name takes precedence over the ID recorded in the submission, so the teacher can fix a
-// wrong ID by renaming the file.
-func (c Class) owner(name string) (string, error) {
-	upload := lab.Open(name)
+// owner returns the ID of the student who made a submission in dir. If the file name is a student's ID, that name
+// takes precedence over the ID recorded in the submission, so the teacher can fix a wrong ID by renaming the file.
+// An ID that is only a part of the name comes last. If the teacher should check the result, doubt says why.
+func (c Class) owner(dir string, file fs.DirEntry) (student, doubt string, err error) {
+	upload := lab.Open(filepath.Join(dir, file.Name()))
 	defer upload.Close()
 	state := upload.State
 
 	// Compare prefixes, because a submission for a stage such as "own.3" records only "own".
 	if state.Lab != "" && !strings.HasPrefix(c.Subject.ID()+".", state.Lab+".") {
-		return "", texts.Errorf(texts.OtherLab, state.Lab)
+		return "", "", texts.Errorf(texts.OtherLab, state.Lab)
 	}
 
-	fileName := filepath.Base(name)
-	for _, id := range []string{fileName, lab.TrimArchiveSuffix(fileName), state.Student} {
-		if at := slices.IndexFunc(c.Students, func(s string) bool { return strings.EqualFold(s, id) }); at >= 0 {
-			return c.Students[at], nil
-		}
+	stem := lab.TrimArchiveSuffix(file.Name())
+	named := cmp.Or(c.student(file.Name()), c.student(stem))
+	recorded := c.student(state.Student)
+
+	// Look only into the names of folders and archives. A file such as b01_report.pdf would otherwise become a
+	// second submission that cannot be graded, and would hold the points of b01's real one.
+	mentioned := named
+	if named == "" && (file.IsDir() || stem != file.Name()) {
+		mentioned = c.mentionedIn(stem)
 	}
-	return "", texts.Errorf(texts.NoOwner)
+
+	student = cmp.Or(named, recorded, mentioned)
+	switch {
+	case student == "":
+		err = texts.Errorf(texts.NoOwner)
+	case named == "" && recorded == "":
+		doubt = c.say(texts.GuessedOwner, student)
+	case mentioned != "" && recorded != "" && mentioned != recorded:
+		doubt = c.say(texts.TwoOwners, mentioned, recorded)
+	}
+	return student, doubt, err
+}
+
+// student returns id as the class list spells it, or "" if it is not in the list.
+func (c Class) student(id string) string {
+	if at := slices.IndexFunc(c.Students, func(s string) bool { return strings.EqualFold(s, id) }); at >= 0 {
+		return c.Students[at]
+	}
+	return ""
+}
+
+// mentionedIn returns the student whose ID appears in name with no ASCII letter or digit next to it. It returns ""
+// unless there is exactly one such student.
+func (c Class) mentionedIn(name string) (student string) {
+	for _, id := range c.Students {
+		pattern := regexp.MustCompile(`(?i)(^|[^a-z0-9])` + regexp.QuoteMeta(id) + `($|[^a-z0-9])`)
+		if !pattern.MatchString(name) {
+			continue
+		}
+		if student != "" {
+			return ""
+		}
+		student = id
+	}
+	return student
 }
 
 // grade grades the named submission and stores the result in row. It reports whether the result was

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -16,6 +17,7 @@ import (
 	"insideetcd/labs/internal/report"
 	"insideetcd/labs/internal/texts"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
@@ -38,15 +40,57 @@ func TestEveryStudentAndEveryFileHasARow(t *testing.T) {
 	var written strings.Builder
 	require.NoError(t, table.CSV(&written, lang.English))
 	require.Equal(t, "\ufeff"+`student,points,file,notes
-ann,0,ANN,
+ann,0,ANN,"The name of the submission says ann, but the ID inside it is bob. Check whose work it is."
 bob,0,first,2 submissions claim to be from this student. Remove or rename the wrong ones.
 bob,0,second,2 submissions claim to be from this student. Remove or rename the wrong ones.
 cy,,,Nothing was handed in.
-,,'=1+1.zip,Not graded: it does not match any student in the class. Rename it to the student's ID.
+,,'=1+1.zip,"Not graded: it does not match any student in the class. If it holds the whole class's work, unpack it, so that each submission is directly in this folder. Otherwise, rename it to the student's ID."
 ,,cy,"Not graded: it is for lab ""3A""."
-,,unknown,Not graded: it does not match any student in the class. Rename it to the student's ID.
+,,unknown,"Not graded: it does not match any student in the class. If it holds the whole class's work, unpack it, so that each submission is directly in this folder. Otherwise, rename it to the student's ID."
 `, written.String())
 	require.Len(t, headings(nil, lang.Traditional), len(table[0].cells(nil)))
+}
+
+// Learning platforms and students put the ID into a longer name. Such a name decides only if nothing else does, and
+// the teacher gets a note whenever the name was needed, or contradicts the ID inside the submission.
+func TestAnIDThatIsPartOfAName(t *testing.T) {
+	const guessed, conflict, nobody = "only because", "Check whose work", "does not match any student"
+	for _, c := range []struct{ name, recorded, owner, says string }{
+		{"2024008_name_lab.zip", "", "2024008", guessed},
+		{"张三2024008实验.zip", "", "2024008", guessed},
+		{"lab-2A-B01.zip", "not-in-class", "b01", guessed},
+		{"b01 (1).rar", "", "b01", guessed},
+		{"lab-2A-b01.zip", "b01", "b01", "^$"},
+		{"b01.zip", "not-in-class", "b01", "^$"},
+		{"b01.zip", "2024008", "b01", conflict},
+		{"lab-2A-b01.zip", "2024008", "2024008", conflict},
+		{"20240081_lab.zip", "", "", nobody},
+		{"lab01.zip", "", "", nobody},
+		{"b01_2024008.zip", "", "", nobody},
+		{"b01_report.docx", "", "", nobody}, // as a submission, it would hold b01's points
+		{"whole class.zip", "", "", "unpack it"},
+	} {
+		dir := t.TempDir()
+		packed := files{lab.StateFile: `{"student": "` + c.recorded + `"}`}.zipped()
+		require.NoError(t, os.WriteFile(filepath.Join(dir, c.name), []byte(packed), 0o644))
+		table, err := Class{Subject: &Lab{}, Students: []string{"2024008", "b01"}}.collect(dir)
+		require.NoError(t, err)
+
+		row := table[slices.IndexFunc(table, func(r *Row) bool { return r.File != "" })]
+		assert.Equal(t, c.owner, row.Student, c.name)
+		assert.Regexp(t, c.says, strings.Join(row.notes(lang.English), "\n"), c.name)
+	}
+}
+
+// The code is refused in all of its tests, which takes one note. That must not hide that the student's own test is
+// missing.
+func TestEachReasonForARefusalIsNotedOnce(t *testing.T) {
+	row := Row{Report: report.Report{Items: []report.Item{
+		{Number: "2A.1", Status: "refused", Output: "the code does not compile"},
+		{Number: "2A.h1", Status: "refused", Output: "the code does not compile"},
+		{Number: "2A.m1", Status: "refused", Output: "the test is missing"},
+	}}}
+	require.Equal(t, []string{"2A.1: the code does not compile", "2A.m1: the test is missing"}, row.notes(lang.English))
 }
 
 func TestASubmissionCannotSendEscapeSequences(t *testing.T) {

@@ -27,8 +27,9 @@ type Row struct {
 	Problem string // why the row was not graded, or "" if it was
 	Report  report.Report
 
-	submissions int  // the number of submissions attributed to this student
-	unfinished  bool // whether the work was not found, grading took too long, or the compiler cannot run
+	doubt       string // why the submission may be another student's, or "" if there is no such reason
+	submissions int    // the number of submissions attributed to this student
+	unfinished  bool   // whether the work was not found, grading took too long, or the compiler cannot run
 }
 
 // points returns the text of the column with the row's total points.
@@ -90,14 +91,24 @@ func (r *Row) notes(in lang.Language) []string {
 	}
 
 	notes := slices.Clone(r.Report.Notes)
+	if r.doubt != "" {
+		notes = append(notes, r.doubt)
+	}
 	if r.submissions > 1 {
 		notes = append(notes, fmt.Sprintf(texts.HandedInTwice.In(in), r.submissions))
 	}
 
-	// These statuses suggest more than an ordinary mistake. Mention the first item with each status.
-	for _, status := range []string{"unsafe", "refused", "timeout", "output", "memory", "vanished"} {
-		if at := slices.IndexFunc(r.Report.Items, func(i report.Item) bool { return i.Status == status }); at >= 0 {
-			item := r.Report.Items[at]
+	// These statuses suggest more than an ordinary mistake. Mention the first item with each status. Each of the
+	// student's files can be refused for a reason of its own, so mention all of those reasons.
+	unusual := []string{"unsafe", report.Refused, "timeout", "output", "memory", "vanished"}
+	mentioned := map[string]bool{}
+	for _, item := range r.Report.Items {
+		kind := item.Status
+		if kind == report.Refused {
+			kind = item.Output
+		}
+		if slices.Contains(unusual, item.Status) && !mentioned[kind] {
+			mentioned[kind] = true
 			oneLine := strings.Join(strings.Fields(item.Output), " ")
 			notes = append(notes, fmt.Sprintf("%s: %.300s", item.Number, oneLine))
 		}

@@ -150,6 +150,15 @@ func (p *program) warnOfIgnored(l lab.Lab, state lab.State) {
 	}
 }
 
+// warnOfAnswers prints a warning if the grader could not read the student's answers.
+func (p *program) warnOfAnswers(l lab.Lab) {
+	grader := grade.Grader{Lab: l, In: p.in}
+	if _, warning := grader.Answers(os.DirFS(p.root)); warning != "" {
+		p.show("\n" + warning)
+		p.say(texts.PackAgain)
+	}
+}
+
 // outcome is the result of a test, together with the name of the test or of the subtest that failed.
 type outcome struct {
 	runner.Result
@@ -225,6 +234,7 @@ func (p *program) check(ctx context.Context, l lab.Lab, only string) error {
 	}
 
 	p.warnOfIgnored(l, state)
+	p.warnOfAnswers(l)
 	refused := p.warnOfImports(l, state)
 	if passedAll && !refused {
 		p.show("")

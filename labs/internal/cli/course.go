@@ -74,6 +74,7 @@ func runPack(_ context.Context, p *program, args []string) error {
 	p.warnOfChanges(state, "check", p.fingerprintFor(l, state, ""))
 	p.warnOfChanges(state, "check -run "+l.Mutants.Test, p.fingerprintFor(l, state, l.Mutants.Test))
 	p.warnOfIgnored(l, state)
+	p.warnOfAnswers(l)
 	p.warnOfImports(l, state)
 	return nil
 }

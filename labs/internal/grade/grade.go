@@ -68,10 +68,6 @@ type Submission struct {
 	Key course.Key
 }
 
-// statusRefused is the status of a test that was not run because the submitted code is missing, does
-// not compile, or imports a forbidden package.
-const statusRefused = "refused"
-
 // Grade grades a submission. Problems with the submission are described in the report. Grade returns
 // an error only if something is wrong with the machine or with the project's own files.
 func (g Grader) Grade(ctx context.Context, s Submission) (report.Report, error) {
@@ -131,7 +127,7 @@ func (g Grader) code(ctx context.Context, s Submission, r *report.Report) error 
 
 	for _, t := range trials {
 		if binary == nil {
-			t.Status = statusRefused
+			t.Status = report.Refused
 			t.Output = refusal + "\n" + g.say(texts.PackAgain)
 		} else if err := g.run(ctx, binary, &t); err != nil {
 			return err

@@ -70,7 +70,7 @@ func (g Grader) runOwnTest(ctx context.Context, o *overlay.Overlay, refusal stri
 		return runner.Result{}, err
 	}
 	if binary == nil {
-		return runner.Result{Status: statusRefused, Output: refusal}, nil
+		return runner.Result{Status: report.Refused, Output: refusal}, nil
 	}
 	defer binary.Close()
 

@@ -12,6 +12,7 @@ import (
 	"insideetcd/labs/internal/lab"
 	"insideetcd/labs/internal/module"
 	"insideetcd/labs/internal/report"
+	"insideetcd/labs/internal/sandbox"
 	"insideetcd/labs/internal/texts"
 )
 
@@ -20,6 +21,11 @@ func (g Grader) notes(s Submission) (notes []string) {
 	state, _ := lab.ReadState(s.Files) // the state file is optional
 	if state.FromOtherCommit(g.Root) {
 		notes = append(notes, g.say(texts.OtherCommit, module.Commit(g.Root), state.Commit))
+	}
+
+	// Readers who grade their own workspace need no ID, and then answer the questions without one.
+	if s.Student == "" && g.Sandbox != sandbox.Trusted {
+		notes = append(notes, g.say(texts.UnknownStudent, lab.StateFile))
 	}
 
 	if note := g.Ignored(s.Files); note != "" {
@@ -35,8 +41,8 @@ func (g Grader) notes(s Submission) (notes []string) {
 // project. That may not be the student's fault, because files or functions may have been renamed since.
 func (g Grader) renamed(s Submission, items []report.Item) []string {
 	state, _ := lab.ReadState(s.Files) // the state file is optional
-	refused := slices.ContainsFunc(items, func(i report.Item) bool { return i.Status == statusRefused })
-	if !refused || !state.FromOtherCommit(g.Root) {
+	isRefusedCode := func(i report.Item) bool { return i.Status == report.Refused && i.Part != report.Question }
+	if !slices.ContainsFunc(items, isRefusedCode) || !state.FromOtherCommit(g.Root) {
 		return nil
 	}
 	return []string{g.say(texts.Renamed, state.Commit)}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
+	"slices"
 	"strings"
 
 	"insideetcd/ch01-intro/support/lang"
@@ -82,7 +83,7 @@ func (g Grader) questions(ctx context.Context, s Submission, r *report.Report) e
 		return nil
 	}
 
-	given, problem := readAnswers(s.Files, path.Join(g.Lab.Folder, q.File))
+	given, refusal := g.Answers(s.Files)
 	_, right, err := g.ask(ctx, s.Student)
 	if err != nil {
 		return err
@@ -97,8 +98,9 @@ func (g Grader) questions(ctx context.Context, s Submission, r *report.Report) e
 			Part:   report.Question,
 		}
 		switch {
-		case problem != nil:
-			item.Output = g.say(texts.NoAnswers, q.File, problem)
+		case refusal != "":
+			item.Status = report.Refused
+			item.Output = refusal
 		case i >= len(given) || given[i] == "":
 			item.Status = string(runner.Todo)
 		case strings.EqualFold(given[i], right[i]):
@@ -112,8 +114,18 @@ func (g Grader) questions(ctx context.Context, s Submission, r *report.Report) e
 	return nil
 }
 
-// readAnswers reads a student's answers from a JSON file. It tolerates numbers without quotes, and the
-// byte order mark that some Windows editors add.
+// Answers returns the student's answers to the lab's questions. If they cannot be read, it returns the reason instead.
+func (g Grader) Answers(submitted fs.FS) (answers []string, refusal string) {
+	file := g.Lab.Questions.File
+	answers, err := readAnswers(submitted, path.Join(g.Lab.Folder, file))
+	if err != nil {
+		return nil, g.say(texts.NoAnswers, file, texts.Of(err, g.In))
+	}
+	return answers, ""
+}
+
+// readAnswers reads a student's answers from a JSON file. It tolerates numbers without quotes, and the encodings
+// that an upload may have, so that a workspace gets the same points as the submission that is packed from it.
 func readAnswers(files fs.FS, name string) (answers []string, err error) {
 	text, err := lab.ReadFile(files, name)
 	if err != nil {
@@ -121,11 +133,26 @@ func readAnswers(files fs.FS, name string) (answers []string, err error) {
 	}
 
 	var given struct{ Answers []any }
-	decoder := json.NewDecoder(bytes.NewReader(bytes.TrimPrefix(text, []byte("\ufeff"))))
+	decoder := json.NewDecoder(bytes.NewReader(lab.ToUTF8(text)))
 	decoder.UseNumber()
-	err = decoder.Decode(&given)
+	if err := decoder.Decode(&given); err != nil {
+		return nil, err
+	}
+	if !slices.ContainsFunc(given.Answers, isAnswer) {
+		return nil, texts.Errorf(texts.NoAnswerList)
+	}
+
 	for _, a := range given.Answers {
 		answers = append(answers, strings.TrimSpace(fmt.Sprint(a)))
 	}
-	return answers, err
+	return answers, nil
+}
+
+// isAnswer reports whether a JSON value has a type that an answer can have.
+func isAnswer(value any) bool {
+	switch value.(type) {
+	case string, json.Number, bool:
+		return true
+	}
+	return false
 }

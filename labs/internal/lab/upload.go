@@ -132,7 +132,7 @@ func (u *Upload) add(folder, name string, read func() ([]byte, error)) {
 	// of a GBK character can look like one.
 	elements := strings.Split(name, "/")
 	for i, element := range elements {
-		elements[i] = strings.ReplaceAll(string(toUTF8([]byte(element))), `\`, "/")
+		elements[i] = strings.ReplaceAll(string(ToUTF8([]byte(element))), `\`, "/")
 	}
 
 	name = path.Clean("/" + strings.Join(elements, "/"))[1:]
@@ -305,14 +305,14 @@ func (f UploadedFile) text() ([]byte, error) {
 		return nil, err
 	}
 	if path.Ext(f.Name) != ".py" || !declaresEncoding.Match(text) {
-		text = toUTF8(text)
+		text = ToUTF8(text)
 	}
 	return bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n")), nil
 }
 
-// toUTF8 decodes text as its byte order mark says. Without such a mark, it takes anything that is not valid UTF-8
+// ToUTF8 decodes text as its byte order mark says. Without such a mark, it takes anything that is not valid UTF-8
 // for GBK. That garbles the comments of a file in another encoding, such as Big5, but the file still compiles.
-func toUTF8(text []byte) []byte {
+func ToUTF8(text []byte) []byte {
 	encoding := unicode.UTF8
 	if !utf8.Valid(text) {
 		encoding = simplifiedchinese.GBK

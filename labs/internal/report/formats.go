@@ -74,17 +74,20 @@ func Gradescope(w io.Writer, r Report) error {
 	return nil
 }
 
-// CSV writes r as a spreadsheet with one row for each item, and a final row with the total.
+// CSV writes r as a spreadsheet with one row for each item, and a final row with the total. The last column says why
+// an item did not pass, and in the final row it holds the report's notes.
 func CSV(w io.Writer, r Report) error {
-	lines := [][]string{{"lab", "student", "number", "name", "points", "max", "status", "seconds"}}
+	lines := [][]string{{"lab", "student", "number", "name", "points", "max", "status", "seconds", "notes"}}
 	for _, i := range r.Items {
 		lines = append(lines, []string{
 			r.Lab, r.Student, i.Number, i.Name, strconv.Itoa(i.Points), strconv.Itoa(i.Max), i.Status, "",
+			Printable(i.Output),
 		})
 	}
 
 	seconds := fmt.Sprintf("%.3f", r.Took.Round(time.Millisecond).Seconds())
-	total := []string{r.Lab, r.Student, "", "sum", strconv.Itoa(r.Points()), strconv.Itoa(r.Max()), "", seconds}
+	notes := Printable(strings.Join(r.Notes, "\n"))
+	total := []string{r.Lab, r.Student, "", "sum", strconv.Itoa(r.Points()), strconv.Itoa(r.Max()), "", seconds, notes}
 	return Spreadsheet(w, append(lines, total))
 }
 

@@ -36,6 +36,10 @@ type Item struct {
 	Part   string // the part of a lab that the item belongs to, or the name of a stage's check
 }
 
+// Refused is the status of an item that was not tried, because the student's file is missing, cannot be read, does
+// not compile, or imports a forbidden package. Both the student and the teacher are always told the reason.
+const Refused = "refused"
+
 // These are the separately graded parts of a lab.
 const (
 	Public   = "public"
@@ -106,7 +110,7 @@ func Text(w io.Writer, r Report, in lang.Language) error {
 		fmt.Fprintln(&b, prefix+strings.Join(name, "\n"+lang.Pad("", lang.Width(prefix))))
 
 		kind := [2]string{i.Part, i.Status}
-		first := !explained[kind] && i.Part != Question
+		first := !explained[kind]
 		explained[kind] = true
 		wanted := first || i.Part == Mutant
 		if wanted && i.Status != "todo" && i.Output != "" && !slices.Contains(reasons, i.Output) {

@@ -56,12 +56,12 @@ func TestGradescope(t *testing.T) {
 }
 
 // The CSV format has a heading row, a row for each of the example report's three items, and a row with their sum.
-// The columns are lab, student, number, name, points, max, status and seconds.
+// The columns are lab, student, number, name, points, max, status, seconds and notes.
 func TestCSV(t *testing.T) {
 	rows, err := csv.NewReader(bytes.NewReader(written(t, "csv"))).ReadAll()
 	require.NoError(t, err)
-	require.Equal(t, []string{"2A", "s1", "2A.2", "TestVote", "0", "20", "failed", ""}, rows[2])
-	require.Equal(t, []string{"2A", "s1", "", "sum", "15", "35", "", "1.500"}, rows[4])
+	require.Equal(t, []string{"2A", "s1", "2A.2", "TestVote", "0", "20", "failed", "", "given <x> & "}, rows[2])
+	require.Equal(t, []string{"2A", "s1", "", "sum", "15", "35", "", "1.500", "a note"}, rows[4])
 }
 
 // The text format aligns its columns, also in Chinese, and drops control characters from a test's output. An

@@ -77,8 +77,16 @@ var (
 	}
 	OtherLab = lang.Text{EN: "Not graded: it is for lab %.10q.", ZH: "未評分：這是實驗%.10q的作業。"}
 	NoOwner  = lang.Text{
-		EN: "Not graded: it does not match any student in the class. Rename it to the student's ID.",
-		ZH: "未評分：在名單中找不到這份作業對應的學生。把它的檔名改成學號即可。",
+		EN: "Not graded: it does not match any student in the class. If it holds the whole class's work, unpack it, so that each submission is directly in this folder. Otherwise, rename it to the student's ID.",
+		ZH: "未評分：在名單中找不到這份作業對應的學生。如果裡面是全班的作業，就先解壓，把每份作業直接放在這個目錄下；否則把它的檔名改成學號即可。",
+	}
+	GuessedOwner = lang.Text{
+		EN: "Credited to %s only because the name of the submission contains that ID.",
+		ZH: "這份作業記在%s名下，唯一的依據是檔名中含有這個學號。",
+	}
+	TwoOwners = lang.Text{
+		EN: "The name of the submission says %s, but the ID inside it is %s. Check whose work it is.",
+		ZH: "檔名中的學號是%s，作業裡記錄的卻是%s。需要核實這是誰的作業。",
 	}
 	NotHandedIn   = lang.Text{EN: "Nothing was handed in.", ZH: "未交作業。"}
 	HandedInTwice = lang.Text{

@@ -363,8 +363,13 @@ var (
 
 	Answer    = lang.Text{EN: "Write your answers between the quotes in %s/%s.", ZH: "把答案填在%s/%s中的引號裡。"}
 	NoAnswers = lang.Text{
-		EN: `%s should look like {"answers": ["1", "2"]}: %v`,
-		ZH: `%s的格式應該是{"answers": ["1", "2"]}：%v`,
+		EN: `%s cannot be read, so the answers earn no points. It should look like {"answers": ["1", "2"]}, with no full-width punctuation: %s`,
+		ZH: `無法讀取%s，所以問答題不能得分。它的格式應該是{"answers": ["1", "2"]}，引號和逗號都要用英文標點：%s`,
+	}
+	NoAnswerList   = lang.Text{EN: `"answers" is missing, or is not a list of strings`, ZH: `缺少"answers"，或者它的值不是字串列表`}
+	UnknownStudent = lang.Text{
+		EN: "No student ID could be read from %s. The questions depend on the ID, so correct answers may have been marked wrong. Hand in the file that `go run ./labs pack` creates.",
+		ZH: "沒能從%s中讀到學號。問答題的答案因學號而異，所以答對的題也可能被判錯。需要用`go run ./labs pack`重新打包並繳交。",
 	}
 	WrongAnswer = lang.Text{
 		EN: "%.60q is not the right answer. Run `go run ./labs question` to see the trace again.",

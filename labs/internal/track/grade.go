@@ -93,7 +93,7 @@ func (g *Grader) runChecks(ctx context.Context, program Program, refusal string,
 			Number: g.Task.ID,
 			Name:   c.Name + ": " + c.Title.In(g.In),
 			Max:    c.Points,
-			Status: "refused",
+			Status: report.Refused,
 			Output: refusal,
 			Part:   c.Name,
 		}
