@@ -14,9 +14,10 @@ import (
 // harmless lists the packages that any submitted file may import. Apart from reading the clock and printing, they
 // do nothing but computation.
 //
-// Package log cannot forge a pass. It writes to the same pipe as fmt, and log.Fatal exits with status 1, whereas a
-// pass requires status 0 (see package runner). Package reflect is not listed, because it gives access to any memory.
-// Neither is encoding/json, because one of its errors contains a reflect.Value.
+// The list makes it harder to forge a pass, but not impossible. Any code can print the lines of a pass, so a forger
+// only needs a way to exit with status 0 (see package runner). Package log offers none, because log.Fatal exits with
+// status 1. Package reflect is not listed, because it gives access to any memory. Neither is encoding/json, because
+// one of its errors contains a reflect.Value. However, a deliberate data race gives the same access without any import.
 var harmless = []string{
 	"bytes", "cmp", "encoding/binary", "encoding/hex", "errors", "fmt", "iter", "log", "log/slog", "maps",
 	"math", "math/bits", "path", "slices", "sort", "strconv", "strings", "time",
