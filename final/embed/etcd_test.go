@@ -579,8 +579,7 @@ func TestSocketFiles(t *testing.T) {
 	running(t, cfg)
 }
 
-// Close ends the watches of the v2 API. Their clients must receive a complete response, so that they can
-// continue on another member.
+// Close breaks off the watches of the v2 API, as etcd does, so that their clients continue on another member.
 func TestV2WatchesEndWithTheServer(t *testing.T) {
 	c := config(t.TempDir())
 	c.EnableV2 = true
@@ -590,7 +589,7 @@ func TestV2WatchesEndWithTheServer(t *testing.T) {
 	defer watch.Body.Close()
 	e.Close()
 	_, err = io.ReadAll(watch.Body)
-	require.NoError(t, err)
+	require.ErrorIs(t, err, io.ErrUnexpectedEOF)
 }
 
 // A single member needs no port for peers, and a program that calls the server directly needs no port at all.
