@@ -20,6 +20,7 @@ import (
 var (
 	chapterWord = lang.Text{EN: "Chapter %c", ZH: "第%c章"}
 	ourCode     = lang.Text{EN: "This project's code is `%s`, in %s. ", ZH: "本專案對應的程式碼是%[2]s中的`%[1]s`。"}
+	demoCode    = lang.Text{EN: "The demo's code is `%s`, in %s. ", ZH: "示範的程式碼是%[2]s中的`%[1]s`。"}
 	unfold      = lang.Text{EN: "Show the differences", ZH: "展開"}
 	inEtcd      = lang.Text{EN: "In etcd's source: %s", ZH: "etcd的原始碼：%s"}
 	bothTimes   = lang.Text{EN: "3.3 %s · today (3.7) %s", ZH: "3.3 %s · 現在（3.7） %s"}
@@ -157,6 +158,9 @@ type stopCode struct {
 	labs     []string    // the labs in which students write this function themselves
 }
 
+// isDemo reports whether the code belongs to a demo, rather than to the chapter's layer.
+func (c stopCode) isDemo() bool { return strings.Contains(c.file, "/demo/") }
+
 // codeOf looks up the code to show for the stop s of w. It returns an error if the declaration does not
 // exist, or lacks the lines that s selects. A walk's stop must also have a row in bridge, the table that
 // maps our code to etcd's.
@@ -209,7 +213,7 @@ func walkParts(w walk.Walk, code []stopCode, bridge walk.Bridge, functions []wal
 	var headings []string
 	for _, s := range w.Sections {
 		if s.Kind == walk.AtStop {
-			headings = append(headings, stopHeading(s, code[s.Stop-1].rows))
+			headings = append(headings, stopHeading(s, code[s.Stop-1]))
 		}
 	}
 
@@ -252,10 +256,15 @@ func walkParts(w walk.Walk, code []stopCode, bridge walk.Bridge, functions []wal
 	return parts
 }
 
-// stopHeading returns the heading of a stop, which names the first of etcd's declarations in rows.
-func stopHeading(s walk.Section, rows walk.Bridge) string {
+// stopHeading returns the heading of a stop, which names the first of etcd's declarations that correspond to c.
+// If a stop demonstrates a part of Go's standard library, its subject is not in etcd, and the heading names nothing.
+func stopHeading(s walk.Section, c stopCode) string {
 	heading := fmt.Sprintf("%d. %s", s.Stop, s.Heading)
-	for _, place := range slices.Concat(rows.Places()) {
+	if c.isDemo() && strings.Contains(s.Text.Markdown, "github.com/golang/go/") {
+		return heading
+	}
+
+	for _, place := range slices.Concat(c.rows.Places()) {
 		if place.Symbol != "" {
 			return heading + " · `" + place.Symbol + "`"
 		}
@@ -369,7 +378,11 @@ func languageLinks(in lang.Language, file func(lang.Language) string) string {
 // exercise, the marker comment before the block names the lab, so that "labs start" can remove the block.
 func excerpt(w walk.Walk, c stopCode, difference string) string {
 	file := linkTo(w.File(), strings.TrimPrefix(c.file, w.Chapter+"/"), c.file)
-	source := fmt.Sprintf(ourCode.In(w.In), c.symbol, file)
+	sentence := ourCode
+	if c.isDemo() {
+		sentence = demoCode
+	}
+	source := fmt.Sprintf(sentence.In(w.In), c.symbol, file)
 	if c.omitted {
 		return generated("code", strings.TrimSpace(source+difference))
 	}

@@ -166,7 +166,7 @@ type Stop struct {
 	Line   int    // line number of the stop's heading, or of the excerpt comment
 
 	// EtcdSymbol is the name in the stop's heading, which is the first one that the [Bridge] lists for Symbol. It is
-	// empty if etcd has no such code.
+	// empty if etcd has no such code, or if the stop is about Go's standard library.
 	EtcdSymbol string
 
 	// Difference is a sentence in inline Markdown that says how Symbol works differently from etcd's code, or "".
