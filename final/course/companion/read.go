@@ -121,31 +121,22 @@ const (
 // stopID returns the HTML ID of a walk's nth stop, counting from 1. A stop is a section about one declaration.
 func stopID(n int) string { return fmt.Sprint("stop", n) }
 
-// answeredAt matches the note at the end of a walk's opening question that says where to find the answer.
-// The note names either stops, as in "(stops 5 and 6)", or a section heading, in English or Chinese.
-// The Chinese for "Without this rule" is matched by its length, so that the pattern works for both
-// Traditional and Simplified Chinese.
-var answeredAt = regexp.MustCompile(
-	`(?m)\((?:stops? (\d+)[^)]*|(Without this rule)|A bug in etcd 3\.3)\)$` +
-		`|（(?:第(\d+)[^）]*站|(\p{Han}{6})|etcd 3\.3的缺陷)）$`)
+// These patterns match the note after a walk's opening question that says where to find the answer. The note
+// either names stops, as in "(stops 5 and 6)", or links to another section.
+var (
+	answeredAtStop    = regexp.MustCompile(`(?:stops? |第)(\d)`)
+	answeredInSection = regexp.MustCompile(`\]\((#[^)]+)\)`)
+)
 
-// answerOf returns the URL fragment of the section that answers one of a walk's opening questions. It returns "" if
-// the question does not say where it is answered.
-func answerOf(question string) string {
-	m := answeredAt.FindStringSubmatch(question)
-	if m == nil {
-		return ""
+// answerOf returns the URL fragment of the section that such a note refers to, or "" if it refers to none.
+func answerOf(note string) string {
+	if m := answeredAtStop.FindStringSubmatch(note); m != nil {
+		return "#stop" + m[1]
 	}
-
-	stop := m[1] + m[3] // only one of the two languages can have matched
-	withoutRule := m[2] + m[4]
-	switch {
-	case stop != "":
-		return "#stop" + stop
-	case withoutRule != "":
-		return "#without"
+	if m := answeredInSection.FindStringSubmatch(note); m != nil {
+		return m[1]
 	}
-	return "#bug1"
+	return ""
 }
 
 // These patterns match the parts of a page that go generate writes for readers of the Markdown file. The web
@@ -212,9 +203,6 @@ func (c *companion) part(p *page, w, english walk.Walk, i int, chunk walk.Text) 
 	case i == 0:
 		_, body, _ = strings.Cut(chunk.Markdown, "# "+w.Title+"\n")
 		body = strings.Replace(body, w.Layer, "", 1) // a lesson begins with its story
-		body = answeredAt.ReplaceAllStringFunc(body, func(pointer string) string {
-			return "[" + pointer + "](" + answerOf(pointer) + ")"
-		})
 		result = part{ID: fixedIDs[walk.Intro]}
 	case s.Line != chunk.Line && s.Kind == walk.TryIt: // the generated tables of fields
 		result = part{ID: fieldsID, Heading: heading}

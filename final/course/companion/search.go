@@ -165,9 +165,9 @@ func walkEntries(p *page) (entries []entry) {
 			restOfLine, _, _ := strings.Cut(rest, "\n")
 			entries = append(entries, entry{
 				Kind:  "question",
-				Title: plain(answeredAt.ReplaceAllString(q, "")),
+				Title: plain(q),
 				Where: w.Title,
-				URL:   url + answerOf(q+restOfLine),
+				URL:   url + answerOf(restOfLine),
 			})
 		}
 

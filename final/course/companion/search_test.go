@@ -70,8 +70,8 @@ func TestEveryKindOfDeclarationIsListed(t *testing.T) {
 func TestAQuestionLeadsToItsAnswer(t *testing.T) {
 	for question, anchor := range map[string]string{
 		"Why? (stops 5 and 6)": "#stop5", "為什麼？（第3至5站）": "#stop3", "Why (Figure 8)?": "",
-		"Why? (Without this rule)": "#without", "为什么？（去掉这条规则）": "#without",
-		"Why? (A bug in etcd 3.3)": "#bug1", "為什麼？（etcd 3.3的缺陷）": "#bug1",
+		"Why? ([Without this rule](#without-this-rule))": "#without-this-rule",
+		"为什么？（[去掉这条规则](#去掉这条规则)）":                        "#去掉这条规则",
 	} {
 		require.Equal(t, anchor, answerOf(question), question)
 	}
