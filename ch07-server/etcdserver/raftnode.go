@@ -42,11 +42,20 @@ import (
 //  2. Readys are handled one at a time, and Advance waits for the apply loop only if the Ready commits
 //     a configuration change.
 //  3. A message that makes a promise, such as a vote, is sent only after that promise is durable.
-//  4. After a save has failed, nothing more is applied or sent.
+//  4. After a save has failed, nothing more is passed to the apply loop or sent. The exception is an
+//     early Ready, whose messages promise nothing, and may still go out before the Raft loop exits.
 //  5. committedIndex covers every entry that has been passed to the apply loop, and never decreases.
 //  6. Neither Raft's clock nor the messages that need no disk write wait for the disk or the apply loop.
+//     The exceptions are listed below.
 //  7. sentCommitIndex covers every entry that a follower of this member may have applied.
 //  8. An entry up to sentCommitIndex is applied as soon as it has been saved.
+//
+// Invariant 6 has these exceptions:
+//   - All the messages of a Ready wait for its save if it has a new term, a vote or a follower's promise.
+//   - A leader that is the only voter sends no messages in early Readys.
+//   - The clock stands still while a vote is being saved, and until the initial corruption check has passed.
+//   - As in etcd, sending needs the RaftCluster's lock. The apply loop holds that lock while it writes a
+//     change of the cluster to the database, which may have to wait for a slow commit.
 type raftNode struct {
 	raft.Node
 	id      ids.ID
