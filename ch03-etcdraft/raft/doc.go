@@ -98,7 +98,7 @@
 // The simplest safe order is this one:
 //
 //  1. Save Snapshot.
-//  2. Save Entries and then HardState, and fsync them if MustSync is set.
+//  2. Save Entries and then HardState, and fsync them if MustSync is set or there is a Snapshot.
 //  3. Send Messages.
 //  4. Apply Snapshot and then CommittedEntries, and respond to clients.
 //  5. Call Advance.

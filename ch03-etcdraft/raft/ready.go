@@ -53,7 +53,7 @@ type Ready struct {
 	Messages []pb.Message
 
 	// MustSync reports whether Entries and HardState have to be flushed with fsync. If it is false,
-	// they may stay in the operating system's buffers.
+	// they may stay in the operating system's buffers, unless the Ready has a Snapshot.
 	MustSync bool
 }
 

@@ -198,7 +198,7 @@ func (c *closeNotifier) Close() error {
 //  1. The database is on disk before raft receives the message, because the server loads the database as
 //     soon as raft accepts the snapshot.
 //  2. At any time, the handler is receiving at most one snapshot from each sender and at most maxReceiving
-//     in total, so that snapshots cannot fill the disk. Any others are rejected, and their senders retry
+//     in total, so that partial files do not pile up. Any others are rejected, and their senders retry
 //     later.
 type snapshotHandler struct {
 	tr *Transport

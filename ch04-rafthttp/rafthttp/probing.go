@@ -20,7 +20,7 @@ const (
 	probeInterval  = 4 * time.Second
 	probeTimeout   = ConnReadTimeout
 	probeBodyBytes = 4 << 10
-	maxClockSkew   = time.Second // a larger skew is logged, because it can break leases and TLS
+	maxClockSkew   = time.Second // a larger skew is logged, because it can break TLS
 )
 
 // probeResponse is the body of the response to a probe.

@@ -30,7 +30,7 @@ type Event struct {
 	// EtcdIndex is the store's index after the operation.
 	EtcdIndex uint64 `json:"-"`
 
-	// Refresh is set if the write changed only the expiry time. Such an event is recorded in the
+	// Refresh is set if the write was a renewal of the TTL. Such an event is recorded in the
 	// history, but is not sent to watchers.
 	Refresh bool `json:"refresh,omitempty"`
 }

@@ -79,7 +79,7 @@ type TTLOptionSet struct {
 	// ExpireTime is when the node expires. Any time before the year 2000 means that it never expires.
 	ExpireTime time.Time
 
-	// Refresh changes only the expiry time. The value is kept, and watchers are not notified.
+	// Refresh renews the TTL. The value is kept, and watchers are not notified.
 	Refresh bool
 }
 

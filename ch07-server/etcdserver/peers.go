@@ -297,7 +297,7 @@ func (r *raftNode) expectsLostEntries(m raftpb.Message) bool {
 // heartbeats detects when the leader sends its heartbeats late, which happens if its machine is
 // overloaded or its process was paused. If the delay grows, the followers will elect a new leader.
 //
-// The warning uses etcd's wording, which blames the disk. In this server a slow sync does not hold
+// The warning uses etcd's wording, which blames the disk. In this server a slow WAL sync does not hold
 // up heartbeats (invariant 6 of raftNode), except for those from a sole voter to its learner.
 type heartbeats struct {
 	maxInterval time.Duration        // longest acceptable gap between two heartbeats to one member

@@ -53,6 +53,8 @@ import (
 // Invariant 6 has these exceptions:
 //   - All the messages of a Ready wait for its save if it has a new term, a vote or a follower's promise.
 //   - A leader that is the only voter sends no messages in early Readys.
+//   - Responses to appends, votes and pre-votes are never in early Readys, even if they need no write.
+//   - A snapshot message waits for the apply loop, which adds the database to it.
 //   - The clock stands still while a vote is being saved, and until the initial corruption check has passed.
 //   - As in etcd, sending needs the RaftCluster's lock. The apply loop holds that lock while it writes a
 //     change of the cluster to the database, which may have to wait for a slow commit.
