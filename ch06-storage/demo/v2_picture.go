@@ -314,7 +314,7 @@ var nodeFrames = map[string]lang.Text{
 		ZH: "B的條件是2，實際卻是4：請求被拒絕，樹沒有改變。",
 	},
 	"session 0":   {EN: "The file stores when it expires: at second 5.", ZH: "檔案記下的是到期的時刻：第5秒。"},
-	"session 4.5": {EN: "Half a second is left, which is rounded up to 1.", ZH: "還剩半秒，進位成1。"},
+	"session 4.5": {EN: "Half a second is left, which is rounded up to 1.", ZH: "還剩半秒，向上取整為1。"},
 	"session 7": {
 		EN: "At second 7 the file is still there: a read removes nothing.",
 		ZH: "到了第7秒，檔案還在：讀取不會移除節點。",
