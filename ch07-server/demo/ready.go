@@ -12,8 +12,8 @@ import (
 )
 
 var twoPuts = lang.Text{
-	EN: "Two puts at a single member. The raft loop is paused just before it saves each Ready:",
-	ZH: "對唯一的成員送出兩個put。每次都在raft迴圈即將把Ready寫入磁碟時暫停：",
+	EN: "Two puts at a single member. The raft loop is paused just before each Ready is saved:",
+	ZH: "對唯一的成員送出兩個put。每次都在Ready即將寫入磁碟時暫停raft迴圈：",
 }
 
 // ready runs the demo that shows that a single member answers a put only after it has saved the
