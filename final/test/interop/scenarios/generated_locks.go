@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -19,11 +20,25 @@ type contender struct {
 	election *concurrency.Election
 
 	// These fields are set while a call of Lock or Campaign is in progress.
-	result <-chan error
-	cancel context.CancelFunc
+	result   <-chan error
+	cancel   context.CancelFunc
+	watching *atomic.Bool // whether the call has begun to watch the key ahead of its own
 }
 
 func (a *contender) key() string { return fmt.Sprintf("%s/%x", a.name, a.session.Lease()) }
+
+// watchingKey is the context key for a contender's watching flag.
+type watchingKey struct{}
+
+// A reportingWatcher sets the watching flag of each call that starts a watch.
+type reportingWatcher struct{ clientv3.Watcher }
+
+func (w reportingWatcher) Watch(ctx context.Context, key string, opts ...clientv3.OpOption) clientv3.WatchChan {
+	if watching, ok := ctx.Value(watchingKey{}).(*atomic.Bool); ok {
+		watching.Store(true)
+	}
+	return w.Watcher.Watch(ctx, key, opts...)
+}
 
 // A contest is one generated sequence of calls on locks and elections.
 type contest struct {
@@ -34,6 +49,7 @@ type contest struct {
 
 // generatedLocks makes random calls, and records their results and the keys that exist after each.
 func generatedLocks(s *env) {
+	s.client.Watcher = reportingWatcher{s.client.Watcher}
 	for range *rounds {
 		c := &contest{env: s}
 		name := s.key(s.choose("e", "e/", "/e", ""))
@@ -83,7 +99,8 @@ func (c *contest) act(actor *contender) string {
 	}
 
 	call := c.chooseCall(actor)
-	ctx, cancel := context.WithCancel(c.ctx)
+	actor.watching = new(atomic.Bool)
+	ctx, cancel := context.WithCancel(context.WithValue(c.ctx, watchingKey{}, actor.watching))
 	actor.cancel = cancel
 	if c.random.IntN(8) == 0 && call != "Unlock" && call != "Resign" { // see LOCK-RETRY in final/DIFFERS.md
 		cancel()
@@ -169,7 +186,14 @@ func (c *contest) settle() (returned string) {
 	return returned
 }
 
+// isQueued reports whether the actor's call is waiting behind another key. It is not enough that the actor's key
+// exists, because the response to its put may still be on its way. If the call were canceled at that moment, the
+// official client would leave the key behind (see LOCK-RETRY in final/DIFFERS.md).
 func (c *contest) isQueued(actor *contender) bool {
+	if !actor.watching.Load() {
+		return false
+	}
+
 	for i, kv := range c.queue(actor.name + "/").Kvs {
 		if string(kv.Key) == actor.key() {
 			return i > 0
