@@ -18,7 +18,7 @@ type SoftState struct {
 //	┌─ disk ────────────┐   ┌─ network ─┐   ┌─ state machine ───────────┐
 //	│ Snapshot, Entries │──▶│ Messages  │──▶│ Snapshot, CommittedEntries│──▶ Advance
 //	│ then HardState    │   └───────────┘   │ then respond to clients   │
-//	└─ fsync if MustSync┘                   └───────────────────────────┘
+//	└─ fsync if needed ─┘                   └───────────────────────────┘
 //
 // The application must not modify the slices. They remain valid after Advance.
 type Ready struct {

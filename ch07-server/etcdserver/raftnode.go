@@ -55,9 +55,11 @@ import (
 //   - A leader that is the only voter sends no messages in early Readys.
 //   - Responses to appends, votes and pre-votes are never in early Readys, even if they need no write.
 //   - A snapshot message waits for the apply loop, which adds the database to it.
-//   - The clock stands still while a vote is being saved, and until the initial corruption check has passed.
+//   - The clock stands still during a sync if the member has voted and knows no leader, for example while
+//     its vote is being saved. It also stands still until the initial corruption check has passed.
 //   - As in etcd, sending needs the RaftCluster's lock. The apply loop holds that lock while it writes a
-//     change of the cluster to the database, which may have to wait for a slow commit.
+//     change of the cluster to the database, which may have to wait for a slow commit. If the Raft loop
+//     has something to send in the meantime, the clock waits too.
 type raftNode struct {
 	raft.Node
 	id      ids.ID
