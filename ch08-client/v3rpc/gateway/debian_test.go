@@ -146,6 +146,9 @@ func exchanges() (all []exchange) {
 }
 
 // script has a path and a body on each line.
+//
+// etcd can drop a membership change that comes right after the response to another one, because its Raft may not yet
+// count that one as applied. The script therefore separates them with an alarm request, which goes through the log.
 const script = `
 /v3/kv/put {"key":"Zm9v","value":"YmFy"}
 /v3/kv/range {"key":"Zm9v"}
@@ -244,9 +247,9 @@ const script = `
 /v3/cluster/member/add {"peerURLs":"x"}
 /v3/cluster/member/remove {"ID":"1"}
 /v3/cluster/member/promote {"ID":"1"}
-/v3/cluster/member/update {"ID":"1"}
 /v3/maintenance/status {}
 /v3/maintenance/alarm {}
+/v3/cluster/member/update {"ID":"1"}
 /v3/maintenance/alarm {"action":"ACTIVATE","alarm":"NOSPACE","memberID":13195394291058371180}
 /v3/kv/put {"key":"YQ==","value":"Yg=="}
 /v3/maintenance/alarm {"action":1,"alarm":"NOSPACE","memberID":"13195394291058371180"}
