@@ -106,14 +106,16 @@ func simplifiedColumn(text string) string {
 }
 
 // questions returns a list of the questions that each walk answers, grouped by chapter.
+// A chapter without walks gets no heading.
 func (g guide) questions() string {
-	var list string
+	var list, heading string
 	for _, w := range g.walks {
 		link := linkTo(g.file, w.Title, w.File())
 		if w.IsLesson() {
-			list += "\n### " + link + "\n"
+			heading = "\n### " + link + "\n"
 		} else {
-			list += "\n" + link + "\n- " + strings.Join(w.Questions, "\n- ") + "\n"
+			list += heading + "\n" + link + "\n- " + strings.Join(w.Questions, "\n- ") + "\n"
+			heading = ""
 		}
 	}
 	return list
