@@ -313,12 +313,12 @@ func (s *Store) Identify(ctx context.Context, trustCertificates bool) (*Info, er
 	c := CredentialsFrom(ctx)
 	token := strings.TrimPrefix(c.Token, "Bearer ") // HTTP libraries and proxies add this prefix
 	switch {
-	case c.identity != nil:
-		if !s.HasPassword(c.identity.username, c.identity.password) {
+	case c.identified != "":
+		if a.users[c.identified] == nil {
 			return nil, ErrInvalidAuthToken
 		}
 		s.tokens.Info(ctx, token, a.revision) // a simple token does not expire while it is in use
-		return &Info{Username: c.identity.username, Revision: a.revision}, nil
+		return &Info{Username: c.identified, Revision: a.revision}, nil
 	case c.Token != "":
 		who, ok := s.tokens.Info(ctx, token, a.revision)
 		if !ok {
@@ -339,8 +339,11 @@ func (s *Store) Identify(ctx context.Context, trustCertificates bool) (*Info, er
 }
 
 // KeepIdentity returns a context in which the caller stays identified even if their token expires.
-// It is meant for streams, which can outlive an idle token. The identity remains valid until the
-// user is deleted or their password changes. Permissions are still checked on every use.
+// It is meant for streams, which can outlive an idle token. The identity is valid as long as the user
+// exists, and permissions are still checked on every use.
+//
+// As in etcd, a new password has no effect on a stream. Provisioning tools set passwords again on
+// every run, and some clients never reopen a watch that the server has canceled.
 func (s *Store) KeepIdentity(ctx context.Context, trustCertificates bool) context.Context {
 	who, err := s.Identify(ctx, trustCertificates)
 	if err != nil || who == nil {
@@ -348,8 +351,8 @@ func (s *Store) KeepIdentity(ctx context.Context, trustCertificates bool) contex
 	}
 
 	c := CredentialsFrom(ctx)
-	if u := s.state.Load().users[who.Username]; u != nil {
-		c.identity = &identity{username: who.Username, password: u.Password}
+	if s.state.Load().users[who.Username] != nil { // a certificate may name a user who does not exist
+		c.identified = who.Username
 	}
 	return WithCredentials(ctx, c)
 }

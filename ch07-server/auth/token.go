@@ -11,13 +11,7 @@ type Credentials struct {
 	// only if there is no token and the server is configured to trust certificates.
 	CommonName string
 
-	identity *identity // set by Store.KeepIdentity
-}
-
-// An identity is a user who has been identified, along with their password hash at that time.
-type identity struct {
-	username string
-	password []byte
+	identified string // the name of the user, if Store.KeepIdentity has identified them
 }
 
 type credentialsKey struct{}

@@ -144,10 +144,18 @@ func TestALeaseThatIsAlwaysRefusedIsAbandoned(t *testing.T) {
 
 // The member refuses a watch because of its key, and later another one because the client's token is no longer
 // valid and its password has changed. Neither refusal ends the watch that is already running on the same stream.
-// The member is Debian's etcd, because this project's server cancels a user's watches when the password changes.
 func TestRefusedWatchesDoNotEndTheOthers(t *testing.T) {
-	server := testenv.StartReference(t, t.TempDir(), "--bcrypt-cost=4")
-	n := newTenant(t, server.ClientAddr, func(cfg clientv3.Config) *clientv3.Client { return connect(t, cfg) })
+	t.Run("our server", func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) { refuseWatches(t, startTenant(t)) })
+	})
+	t.Run("Debian's etcd", func(t *testing.T) {
+		server := testenv.StartReference(t, t.TempDir(), "--bcrypt-cost=4")
+		connectTo := func(cfg clientv3.Config) *clientv3.Client { return connect(t, cfg) }
+		refuseWatches(t, newTenant(t, server.ClientAddr, connectTo))
+	})
+}
+
+func refuseWatches(t *testing.T, n *tenant) {
 	ctx := t.Context()
 	running := n.app.Watch(ctx, "kept/a")
 	requireRunning := func() {

@@ -319,6 +319,94 @@ func TestStreamsEndWhenTheirPermissionIsRevoked(t *testing.T) {
 	})
 }
 
+// Provisioning tools set passwords again on every run, and some clients never reopen a watch that was canceled.
+// As in etcd, a new password therefore ends no watch, renewal, observer or wait for a lock.
+func TestStreamsSurviveANewPassword(t *testing.T) {
+	inCluster(t, 0, 0, func(t *testing.T, c *cluster) {
+		a := newAccounts(t, c)
+		a.add("al")
+		a.permit("s/", "s0")
+		a.grant("al", "r")
+		a.put("s/leased", 7)
+		a.put("s/job/1", 0) // This key holds the lock s/job, and leads the election of that name.
+		al := with(t.Context(), a.signIn("al"))
+
+		watch, err := stub.NewWatchClient(a.keys).Watch(al)
+		require.NoError(t, err)
+		next := func() *pb.WatchResponse {
+			r, err := watch.Recv()
+			require.NoError(t, err)
+			return r
+		}
+		request := create(&pb.WatchCreateRequest{Key: []byte("s/a")})
+		require.NoError(t, watch.Send(request))
+		require.False(t, next().Canceled)
+
+		renewals, err := stub.NewLeaseClient(a.keys).LeaseKeepAlive(al)
+		require.NoError(t, err)
+		observed, err := stub.NewElectionClient(a.keys).Observe(al, &v3electionpb.LeaderRequest{Name: []byte("s/job")})
+		require.NoError(t, err)
+		_, err = observed.Recv()
+		require.NoError(t, err)
+		locked := make(chan error, 1)
+		go func() {
+			_, err := stub.NewLockClient(a.keys).Lock(al, &v3lockpb.LockRequest{Name: []byte("s/job"), Lease: 7})
+			locked <- err
+		}()
+		time.Sleep(time.Second) // the call is waiting for the lock
+
+		_, err = a.users.UserChangePassword(a.ctx(), &pb.AuthUserChangePasswordRequest{Name: "al", Password: "new"})
+		require.NoError(t, err)
+		a.put("s/a", 0)
+		require.Contains(t, format(next()), "PUT s/a", "the watcher continues")
+		require.NoError(t, watch.Send(request))
+		require.Equal(t, rpctypes.ErrGRPCInvalidAuthToken.Error(), next().CancelReason, "a new watcher needs a new token")
+
+		require.NoError(t, renewals.Send(&pb.LeaseKeepAliveRequest{ID: 7}))
+		_, err = renewals.Recv()
+		require.NoError(t, err, "renewals continue")
+
+		_, err = stub.NewLockClient(a.keys).Unlock(a.ctx(), &v3lockpb.UnlockRequest{Key: []byte("s/job/1")})
+		require.NoError(t, err)
+		require.NoError(t, <-locked, "the waiter gets the lock")
+		_, err = observed.Recv()
+		require.NoError(t, err, "the observer sees the next leader")
+	})
+}
+
+// The lease has no keys, so renewing it takes no permission. The caller still has to be a user who exists.
+func TestStreamsEndWhenTheirUserIsDeleted(t *testing.T) {
+	inCluster(t, 0, 0, func(t *testing.T, c *cluster) {
+		grantLeases(t, c.leader(), 7)
+		a := newAccounts(t, c)
+		a.add("al")
+		a.grant("al", "root")
+		al := with(t.Context(), a.signIn("al"))
+
+		watch, err := stub.NewWatchClient(a.keys).Watch(al)
+		require.NoError(t, err)
+		require.NoError(t, watch.Send(create(&pb.WatchCreateRequest{Key: []byte("a")})))
+		_, err = watch.Recv()
+		require.NoError(t, err)
+		renewals, err := stub.NewLeaseClient(a.keys).LeaseKeepAlive(al)
+		require.NoError(t, err)
+		renew := func() error {
+			require.NoError(t, renewals.Send(&pb.LeaseKeepAliveRequest{ID: 7}))
+			_, err := renewals.Recv()
+			return err
+		}
+		require.NoError(t, renew())
+
+		a.delete("al")
+		require.True(t, isRefusal(renew()), "a deleted user must not renew a lease")
+		a.put("a", 0)
+		r, err := watch.Recv()
+		require.NoError(t, err)
+		require.True(t, r.Canceled, "a deleted user must not get events")
+		require.Empty(t, r.Events)
+	})
+}
+
 // Streams that were opened before authentication was enabled must keep delivering events. Operators enable it
 // while their clients are running. A client signs in when its next call is rejected, but nothing would make it
 // restart a watch.
