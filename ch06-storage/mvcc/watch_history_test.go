@@ -122,7 +122,7 @@ func TestRandomWatchHistories(t *testing.T) {
 		defer h.stopAll()
 		h.limits = syncLimits{
 			watchers: rapid.IntRange(1, 4).Draw(rt, "watchers"), nearLag: rapid.Int64Range(0, 4).Draw(rt, "near lag"),
-			far: chunkLimit{bytes: 40, deliveries: 4}, near: chunkLimit{bytes: 20, deliveries: 2},
+			chunk: chunkLimit{bytes: 30, deliveries: 3},
 		}
 		for _, bytes := range []int{0, 200, outboxBytes} {
 			h.streams = append(h.streams, h.watched.stream().roomFor(bytes))

@@ -12,7 +12,7 @@ func TestNewWatchersDoNotStarveOthers(t *testing.T) {
 	s := newWatched(t)
 
 	// Each round of the sync loop serves only one watcher and reads only one revision.
-	s.limits = syncLimits{watchers: 1, far: chunkLimit{bytes: 1}, near: chunkLimit{bytes: 1}}
+	s.limits = syncLimits{watchers: 1, chunk: chunkLimit{bytes: 1}}
 	for range 20 {
 		s.put("k", "v") // 2 to 21
 	}
@@ -32,7 +32,7 @@ func TestNewWatchersDoNotStarveOthers(t *testing.T) {
 // unsynced watchers, from older revisions to newer ones.
 func TestNewWatchersDoNotProlongAPass(t *testing.T) {
 	s := newWatched(t)
-	s.limits = syncLimits{watchers: 1, far: chunkLimit{bytes: 1}, near: chunkLimit{bytes: 1}}
+	s.limits = syncLimits{watchers: 1, chunk: chunkLimit{bytes: 1}}
 	for range 10 {
 		s.put("k", "v") // 2 to 11
 	}

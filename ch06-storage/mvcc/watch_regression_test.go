@@ -403,7 +403,7 @@ func TestRegression_W7_ACanceledWatcherGetsNothing(t *testing.T) {
 // whole revisions.
 func TestRegression_W8_ATransactionIsNeverSplit(t *testing.T) {
 	s := newWatched(t)
-	s.limits.far, s.limits.near = chunkLimit{bytes: 100, deliveries: 3}, chunkLimit{bytes: 100, deliveries: 3}
+	s.limits.chunk = chunkLimit{bytes: 100, deliveries: 3}
 	a, narrow := s.stream(), s.stream().roomFor(100)
 	for _, each := range []*receivers{a, narrow} {
 		each.watch("k", "\x00", WatchOptions{PrevKV: true})

@@ -13,15 +13,18 @@ import (
 // Each round reads one chunk of history on behalf of several such watchers. The loop normally reads
 // without holding WatchableStore.mu, so that the writer and other watchers can continue. But a busy
 // writer could then stay ahead of the loop forever. So once the watchers have nearly caught up, the
-// loop reads a smaller chunk with the lock held.
+// loop reads the chunk with the lock held.
 type syncLimits struct {
-	watchers  int        // maximum number of watchers served in one round
-	nearLag   int64      // watchers fewer than this many revisions behind have nearly caught up
-	far, near chunkLimit // limits for chunks read without the lock (far) and with the lock (near)
+	watchers int   // maximum number of watchers served in one round
+	nearLag  int64 // watchers fewer than this many revisions behind have nearly caught up
+	chunk    chunkLimit
 }
 
 // A chunkLimit bounds how much history is read at a time for watchers that are catching up. A chunk
 // can exceed the limit by one revision, because the events of a transaction are never split.
+//
+// The limit must not be small. etcd sends a short history in one response, and some clients stop
+// reading after that response.
 type chunkLimit struct {
 	bytes      int // total size of the records read
 	deliveries int // number of events, counting an event once for each watcher that gets it
@@ -30,8 +33,7 @@ type chunkLimit struct {
 var defaultSyncLimits = syncLimits{
 	watchers: 512,
 	nearLag:  64,
-	far:      chunkLimit{bytes: 1 << 20, deliveries: 64 << 10},
-	near:     chunkLimit{bytes: 64 << 10, deliveries: 4 << 10},
+	chunk:    chunkLimit{bytes: 1 << 20, deliveries: 64 << 10},
 }
 
 // scanRecords is the number of records that [storeTxnRead.history] fetches from the backend at a time.
@@ -81,7 +83,7 @@ func (s *WatchableStore) SyncWatchers() bool {
 	defer s.reading.Unlock()
 	watchers, target, isServed := s.planRound()
 	if len(watchers) > 0 && !isServed {
-		chunk := s.store.Load().readChunk(watchers, target, s.limits.far)
+		chunk := s.store.Load().readChunk(watchers, target, s.limits.chunk)
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.hub.advance(watchers, chunk)
@@ -99,7 +101,7 @@ func (s *WatchableStore) planRound() (watchers []*watcher, target int64, isServe
 	watchers = s.hub.nextUnsynced(s.limits.watchers)
 	target = s.hub.rev
 	if len(watchers) > 0 && target-watchers[0].minRev < s.limits.nearLag {
-		chunk := s.store.Load().readChunk(watchers, target, s.limits.near)
+		chunk := s.store.Load().readChunk(watchers, target, s.limits.chunk)
 		s.hub.advance(watchers, chunk)
 		return watchers, target, true
 	}

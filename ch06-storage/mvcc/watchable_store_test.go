@@ -34,7 +34,7 @@ func inBubble(t *testing.T, fn func(t *testing.T, s *watched)) {
 // must not be affected, and in the end the slow receiver must have every event too.
 func TestASlowReceiverGetsEveryEvent(t *testing.T) {
 	inBubble(t, func(t *testing.T, s *watched) {
-		s.limits.far, s.limits.near = chunkLimit{bytes: 1000, deliveries: 100}, chunkLimit{bytes: 1000, deliveries: 100}
+		s.limits.chunk = chunkLimit{bytes: 1000, deliveries: 100}
 		slow, quick := s.stream().roomFor(3000), s.stream()
 		id, quickID := slow.watch("k", "", WatchOptions{PrevKV: true}), quick.watch("k", "", WatchOptions{})
 		wasVictim := false
@@ -231,7 +231,7 @@ func TestAWatcherWithASmallLagIsServedUnderTheLock(t *testing.T) {
 	far := a.watch("k", "", WatchOptions{StartRev: 2})
 	watchers, target, isServed := s.planRound()
 	require.False(t, isServed)
-	chunk := s.store.Load().readChunk(watchers, target, s.limits.far)
+	chunk := s.store.Load().readChunk(watchers, target, s.limits.chunk)
 	s.put("k", "meanwhile")
 	s.mu.Lock()
 	s.hub.advance(watchers, chunk)
@@ -244,12 +244,40 @@ func TestAWatcherWithASmallLagIsServedUnderTheLock(t *testing.T) {
 	a.requireGuarantees(true)
 }
 
+// Some clients stop replaying a history at the first response whose last event has the response's revision.
+// They get the whole history only if it is not cut into pieces.
+func TestAShortHistoryArrivesInOneResponse(t *testing.T) {
+	for name, history := range map[string]struct{ revisions, keys, valueBytes int }{
+		"large values":       {revisions: 3, keys: 1, valueBytes: 300_000},
+		"many revisions":     {revisions: 500, keys: 1, valueBytes: 2000},
+		"large transactions": {revisions: 50, keys: 128, valueBytes: 10},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newWatched(t)
+			for range history.revisions {
+				txn := s.Write()
+				for key := range history.keys {
+					txn.Put(fmt.Append(nil, "k", key), make([]byte, history.valueBytes), 0)
+				}
+				txn.End()
+			}
+
+			a := s.stream()
+			id := a.watch("k", "l", WatchOptions{StartRev: 2})
+			s.SyncWatchers()
+			require.Equal(t, synced, a.state(id))
+			require.Equal(t, 1, len(a.take()))
+			a.requireGuarantees(true)
+		})
+	}
+}
+
 // A round of the sync loop advances a watcher only if it has read a revision that the watcher needs. Here a
 // round reads only revision 2, so the watcher that starts there advances, and the one that starts at 9 does not
 // move. The field minRev is the next revision that a watcher needs.
 func TestAChunkAdvancesOnlyTheWatchersInItsRange(t *testing.T) {
 	s := newWatched(t)
-	s.limits.far, s.limits.near = chunkLimit{bytes: 1}, chunkLimit{bytes: 1}
+	s.limits.chunk = chunkLimit{bytes: 1}
 	for range 9 {
 		s.put("k", "v") // 2 to 10
 	}

@@ -178,6 +178,28 @@ func TestRegression_W1_ProgressComesAfterTheEvents(t *testing.T) {
 	b.requireGuarantees(mvcctest.Watch{Key: []byte("a"), StartRev: rev + 1, Through: rev + 50}, stream)
 }
 
+// A history of more than 1 MiB arrives in pieces (WATCH-PIECES in final/DIFFERS.md). To learn when it has all of
+// them, a client requests progress, and reads until a header has the revision at which its watch was created.
+// Here only the reply to that request has it, because the last revision changes another key.
+func TestAClientCanTellWhenItHasCaughtUp(t *testing.T) {
+	b := newTestServer(t, nil)
+	for range 6 {
+		b.put(strings.Repeat("x", 600_000), "a")
+	}
+	b.put("", "b")
+
+	c := b.watch(t.Context())
+	_, created := c.create(&pb.WatchCreateRequest{Key: []byte("a"), StartRevision: 2})
+	c.send(progress())
+	var sizes []int
+	for rev := int64(0); rev < created; {
+		r := c.recv()
+		rev = r.Header.Revision
+		sizes = append(sizes, len(r.Events))
+	}
+	require.Equal(t, []int{2, 2, 2, 0}, sizes)
+}
+
 // Of the first three watchers, only the last one (ID 2) may get progress notifications. A notification has only
 // the watcher's ID and the revision of the store, which stays at 1.
 func TestProgressNotifyGoesToIdleWatchersThatRequestedIt(t *testing.T) {

@@ -106,7 +106,7 @@ func stored(t testing.TB, history ...string) *store {
 
 // values maps the suffix of a put to its value. The value for "!" is large enough to end a chunk of history.
 // The value for "!!" fits only in an empty stream, and fills it.
-var values = map[string][]byte{"!": make([]byte, 65<<10), "!!": make([]byte, 4<<20)}
+var values = map[string][]byte{"!": make([]byte, 1<<20), "!!": make([]byte, 4<<20)}
 
 // apply writes a transaction such as "+a -b +c!", which puts a, deletes b, and puts a large value at c. Each
 // key is a single letter.
