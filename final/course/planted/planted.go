@@ -41,6 +41,9 @@ type Bug struct {
 	// within 10 seconds. A bug that sets Show must also set StoryZH, the Chinese version of Story.
 	Show    string `json:"show,omitempty"`
 	StoryZH string `json:"story_zh,omitempty"`
+
+	// Source is the path of the JSON file that contains the bug, relative to the module root.
+	Source string `json:"-"`
 }
 
 // Path returns the path of the file that the bug changes, relative to the module root.
@@ -83,7 +86,10 @@ func All(project fs.FS) ([]Bug, error) {
 		if err := json.Unmarshal(text, &list); err != nil {
 			return nil, fmt.Errorf("bugs: %s: %w", name, err)
 		}
-		all = append(all, list...)
+		for _, b := range list {
+			b.Source = name
+			all = append(all, b)
+		}
 	}
 	return all, validate(all)
 }

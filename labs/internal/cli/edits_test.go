@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"fmt"
 	"go/ast"
 	"go/build"
 	"go/importer"
@@ -33,7 +34,8 @@ func edits(t *testing.T, root string) map[string]func(*overlay.Overlay) error {
 	require.NoError(t, err)
 	all := map[string]func(*overlay.Overlay) error{}
 	for _, b := range bugs {
-		all["planted bug "+b.ID] = b.Plant
+		name := fmt.Sprintf("planted bug %[1]s: edit it in %[2]s, and check it with `go run ./labs bugs %[1]s`", b.ID, b.Source)
+		all[name] = b.Plant
 	}
 	for _, l := range labs {
 		all["the start of lab "+l.ID] = func(o *overlay.Overlay) error { return l.Cut(o) }
