@@ -39,6 +39,8 @@ func SelfCert(dir string, hosts []string, validity time.Duration, now time.Time)
 	switch {
 	case err == nil && now.Before(pair.Leaf.NotAfter):
 		return info, nil
+	case errors.Is(err, fs.ErrPermission):
+		return TLSInfo{}, err
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
 		return TLSInfo{}, fmt.Errorf("%w; remove both files to create new ones", err)
 	}

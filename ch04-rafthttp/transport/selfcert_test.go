@@ -61,5 +61,5 @@ func TestSelfSignedCertificate(t *testing.T) {
 
 	require.NoError(t, os.WriteFile(info.CertFile, []byte("garbage"), 0o600))
 	_, err = SelfCert(dir, nil, time.Hour, now)
-	require.ErrorContains(t, err, "remove both files to create new ones", "files that cannot be read are not replaced")
+	require.ErrorContains(t, err, "remove both files to create new ones", "damaged files are not replaced")
 }

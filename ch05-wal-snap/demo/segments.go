@@ -45,7 +45,7 @@ func loadEntries(m *member) (string, error) {
 	if err := m.start(); err != nil {
 		return "", err
 	}
-	if !m.log.Exist() {
+	if !play.Get(m.log.Exist()) {
 		return "no log", nil
 	}
 	found, err := m.log.Load(raftpb.Snapshot{}, 0)

@@ -47,7 +47,11 @@ func start(cfg Config) (*Log, Found, error) {
 	if err != nil {
 		return nil, Found{}, err
 	}
-	if !l.Exist() {
+	exists, err := l.Exist()
+	if err != nil {
+		return l, Found{}, err
+	}
+	if !exists {
 		return l, Found{}, l.Create([]byte("member 1"))
 	}
 	snapshot, err := l.LoadSnapshot()

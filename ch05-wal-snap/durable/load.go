@@ -35,8 +35,8 @@ func (f Found) NeverUsed() bool {
 }
 
 // Exist reports whether a log exists on disk. If so, the member should call Load; otherwise it
-// should call Create.
-func (l *Log) Exist() bool { return l.files().Exist(l.WALDir()) }
+// should call Create. Exist returns an error if the log's directory cannot be listed.
+func (l *Log) Exist() (bool, error) { return l.files().Exist(l.WALDir()) }
 
 // Create creates a new log, with metadata that identifies its owner. It fails with
 // [wal.ErrLostEntries] if it finds a snapshot. A snapshot shows that the member once had a log, and

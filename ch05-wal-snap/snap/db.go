@@ -274,16 +274,16 @@ func (s *Snapshotter) RecoverDB(
 		return false, nil
 	}
 	d, err := s.HoldDB(want)
-	if err != nil {
+	if errors.Is(err, ErrNoDBSnapshot) {
 		return false, fmt.Errorf("%s only has the writes up to index %d, "+
 			"but this member starts from the snapshot at %d; "+
 			"replace this member, or rebuild the cluster: %w",
 			filepath.Join(s.dir, name), consistentIndex, want, err)
 	}
-	if err := d.Install(name); err != nil {
-		return false, err
+	if err == nil {
+		err = d.Install(name)
 	}
-	return true, nil
+	return err == nil, err
 }
 
 // RemoveLeftovers removes the unfinished files left by a crash. It must be called at startup, before

@@ -54,7 +54,7 @@ func runLog(disk fileutil.FS) (saved savedState) {
 // check compares what a member finds after the crash with what was acknowledged. If refusalAllowed is true and the
 // log does not open, check first truncates the log where the error says, as the server advises an operator to do.
 func (saved savedState) check(t *testing.T, where Config, refusalAllowed bool) (outcome string) {
-	if !where.Exist(testDir) {
+	if !hasLog(where, testDir) {
 		require.False(t, saved.created, "a log that was created is gone")
 		w, err := where.Create(testDir, member)
 		require.NoError(t, err, "creating again")
@@ -198,7 +198,7 @@ func TestParentDirectoriesSurviveAPowerCut(t *testing.T) {
 		require.NoError(t, w.Close())
 		disk.Stop()
 		disk.PowerCut(simdisk.AnyOrder)
-		require.True(t, on(disk, 2048).Exist(dir), "seed %d: a log that was created is gone", seed)
+		require.True(t, hasLog(on(disk, 2048), dir), "seed %d: a log that was created is gone", seed)
 	}
 }
 
@@ -216,7 +216,7 @@ func TestWhatWasReadAfterAKillSurvivesAPowerCut(t *testing.T) {
 			disk.callsLeft = -1 // From now on, the disk allows any number of calls.
 			disk.Restart()
 			where := on(disk, 2048)
-			if !where.Exist(testDir) {
+			if !hasLog(where, testDir) {
 				continue
 			}
 			killed := fmt.Sprintf("invariant 5: killed before call %d of %v, seed %d", calls, whole.calls, seed)
@@ -246,7 +246,7 @@ func TestTheLeftoverOfAnInterruptedCreateIsRemoved(t *testing.T) {
 	for _, name := range []segmentName{{}, {seq: 7, index: 7}} {
 		require.NoError(t, os.WriteFile(filepath.Join(dir+".tmp", name.String()), []byte("half a segment"), 0o600))
 	}
-	require.False(t, Exist(dir))
+	require.False(t, hasLog(plain, dir))
 	w, err := Create(quiet, dir, member)
 	require.NoError(t, err)
 	require.NoError(t, w.Close())

@@ -27,8 +27,12 @@ func Create(lg *slog.Logger, dir string, metadata []byte) (*WAL, error) {
 func (c Config) Create(dir string, metadata []byte) (*WAL, error) {
 	c = c.withDefaults()
 	dir = filepath.Clean(dir)
-	if c.Exist(dir) {
-		return nil, fmt.Errorf("wal: create %s: %w", dir, os.ErrExist)
+	exists, err := c.Exist(dir)
+	if exists {
+		err = os.ErrExist
+	}
+	if err != nil {
+		return nil, fmt.Errorf("wal: create %s: %w", dir, err)
 	}
 
 	w := &WAL{lg: c.Logger, disk: c.FS, dir: dir, segmentBytes: c.SegmentBytes, metadata: metadata}

@@ -243,11 +243,11 @@ func TestSegmentNames(t *testing.T) {
 	}
 	dir := cutLog(t).dir
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "notes.wal"), nil, 0o600))
-	require.True(t, Exist(dir))
+	require.True(t, hasLog(plain, dir))
 	_, err = peek(dir)
 	require.NoError(t, err, "a file with another name is ignored")
 	names, err := readWalNames(quiet, fileutil.OS, dir)
 	require.NoError(t, err)
 	require.NotContains(t, names[1:], segmentName{}, "and is not taken for the first segment")
-	require.False(t, Exist(t.TempDir()))
+	require.False(t, hasLog(plain, t.TempDir()))
 }

@@ -97,6 +97,13 @@ func (h noSyncFS) SyncDir(string) error { return nil }
 func (f noSyncFile) Sync() error        { return nil }
 func (f noSyncFile) Datasync() error    { return nil }
 
+// hasLog is like c.Exist, for a directory that can be listed.
+func hasLog(c Config, dir string) bool {
+	exists, err := c.Exist(dir)
+	must(err)
+	return exists
+}
+
 func must(err error) {
 	if err != nil {
 		panic(err)

@@ -160,7 +160,7 @@ func (s *faultRun) disarm() {
 
 // start opens or creates the log as a member would, and compares its contents with what was written.
 func (s *faultRun) start() (err error) {
-	if !s.on.Exist(faultRunDir) {
+	if !hasLog(s.on, faultRunDir) {
 		require.False(s, s.created, "an acknowledged log is gone")
 		if s.written != nil {
 			s.total["created again"]++

@@ -102,7 +102,7 @@ func TestNoSpaceForASegment(t *testing.T) {
 	_, err := Create(quiet, dir, member)
 	require.ErrorIs(t, err, syscall.EFBIG)
 	require.ErrorContains(t, err, dir)
-	require.False(t, Exist(dir))
+	require.False(t, hasLog(plain, dir))
 	w, err := on(nil, 1<<19).Create(dir, member) // small segments fit
 	require.NoError(t, err)
 	require.NoError(t, w.Save(state(1, 1, 0), []raftpb.Entry{entry(1, 1)}))

@@ -25,7 +25,7 @@ func TestEtcdAndThisPackageLockEachOtherOut(t *testing.T) {
 	dir := filepath.Join(data, "member", "wal")
 	etcd := testenv.NewReference(t, data)
 	require.NoError(t, etcd.Launch())
-	require.Eventually(t, func() bool { return Exist(dir) }, 20*time.Second, 20*time.Millisecond)
+	require.Eventually(t, func() bool { return hasLog(plain, dir) }, 20*time.Second, 20*time.Millisecond)
 	// For a moment after its creation, etcd's log has no lock.
 	var err error
 	require.Eventually(t, func() bool {

@@ -39,16 +39,20 @@ func parseWalName(name string) (segmentName, error) {
 	return n, nil
 }
 
-// Exist reports whether dir contains a log, that is, at least one file whose name ends in .wal.
-func Exist(dir string) bool { return Config{}.Exist(dir) }
+// Exist reports whether dir contains a log, that is, at least one file whose name ends in .wal. A
+// directory that does not exist has no log. For one that cannot be listed, Exist returns an error,
+// because a log that is only unreadable must not be taken for lost.
+func Exist(dir string) (bool, error) { return Config{}.Exist(dir) }
 
 // Exist is like the package-level [Exist], but uses the file system in c.
-func (c Config) Exist(dir string) bool {
+func (c Config) Exist(dir string) (bool, error) {
 	entries, err := c.withDefaults().FS.ReadDir(dir)
-	if err != nil {
-		return false
+	if err != nil && !os.IsNotExist(err) {
+		return false, fmt.Errorf("cannot look for the write-ahead log: %w", err)
 	}
-	return slices.ContainsFunc(entries, func(e os.DirEntry) bool { return strings.HasSuffix(e.Name(), segmentSuffix) })
+
+	isSegment := func(e os.DirEntry) bool { return strings.HasSuffix(e.Name(), segmentSuffix) }
+	return slices.ContainsFunc(entries, isSegment), nil
 }
 
 // readWalNames returns the names of the segments in dir, oldest first.

@@ -123,9 +123,9 @@ func TestAReadOnlyFileIsRefused(t *testing.T) {
 		mode os.FileMode
 		want string
 	}{
-		{"read-only file", path, 0o444, "open " + path + ": permission denied; run as the owner of the data directory"},
-		{"unreadable file", path, 0, "open " + path + ": permission denied; run as the owner of the data directory"},
-		{"file cannot be created", filepath.Join(dir, "new"), 0o444, "permission denied; run as the owner of the data directory"},
+		{"read-only file", path, 0o444, "open " + path + ": permission denied"},
+		{"unreadable file", path, 0, "open " + path + ": permission denied"},
+		{"file cannot be created", filepath.Join(dir, "new"), 0o444, "permission denied"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			require.NoError(t, os.Chmod(path, c.mode))

@@ -179,8 +179,5 @@ func explainOpenError(path string, err error) error {
 	if _, damage := checkFile(path); errors.Is(damage, ErrDamaged) {
 		err = damage // more precise than bbolt's error
 	}
-	if errors.Is(err, os.ErrPermission) {
-		return fmt.Errorf("backend: cannot open %s: %w; run as the owner of the data directory, or give it to this user", path, err)
-	}
 	return fmt.Errorf("backend: cannot open %s: %w", path, err)
 }

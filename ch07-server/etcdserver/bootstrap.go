@@ -157,8 +157,13 @@ func openBackend(cfg *ServerConfig) (backend.Backend, error) {
 }
 
 func (b *bootstrapped) open(cfg *ServerConfig) error {
+	hasLog, err := b.log.Exist()
+	if err != nil {
+		return err
+	}
+
 	begin := b.create
-	if b.log.Exist() {
+	if hasLog {
 		begin = b.restart
 	}
 	if err := begin(cfg); err != nil {

@@ -53,8 +53,8 @@ func WriteDataDir(dir string, write func() error) error {
 }
 
 // checkDataDir looks for mistakes that operators make with the data directory. It warns about loose
-// permissions, rejects an unfinished restore, and notices a path that is one level above or below
-// the real data. With such a path, the member would otherwise appear to have lost its data.
+// permissions, and rejects an unfinished restore and an unreadable log. It also notices a path that is
+// one level above or below the real data, with which the member would appear to have lost its data.
 func checkDataDir(cfg *ServerConfig) error {
 	if info, err := os.Stat(cfg.DataDir); err == nil && runtime.GOOS != "windows" && info.Mode().Perm()&0o055 != 0 {
 		cfg.logger().Warn("other users of this machine can read the data directory, with every key and password hash: chmod 700 it",
@@ -64,7 +64,12 @@ func checkDataDir(cfg *ServerConfig) error {
 		return fmt.Errorf("the restore or backup that created data directory %s was not finished: "+
 			"delete the directory, and any --wal-dir, and repeat the command", cfg.DataDir)
 	}
-	if wal.Exist(cfg.WALDir()) {
+
+	hasLog, err := wal.Exist(cfg.WALDir())
+	if err != nil {
+		return fmt.Errorf("cannot use data directory %s: %w", cfg.DataDir, err)
+	}
+	if hasLog {
 		return nil
 	}
 
@@ -90,12 +95,19 @@ func enclosingDataDir(cfg *ServerConfig) string {
 	log := filepath.Join(dir, "wal")
 	own, _ := filepath.Abs(cfg.WALDir()) // this member's own --wal-dir may legitimately be there
 	switch {
-	case own != log && wal.Exist(log), isFile(filepath.Join(dir, "snap", "db")):
+	case own != log && showsLog(log), isFile(filepath.Join(dir, "snap", "db")):
 		return filepath.Dir(dir)
-	case own != dir && wal.Exist(dir), isFile(filepath.Join(dir, "db")):
+	case own != dir && showsLog(dir), isFile(filepath.Join(dir, "db")):
 		return filepath.Dir(filepath.Dir(dir))
 	}
 	return ""
+}
+
+// showsLog reports whether a log can be seen in dir, which is not the member's own log directory. Such a
+// directory may well be unreadable, as lost+found is, and that must not keep the member from starting.
+func showsLog(dir string) bool {
+	exists, _ := wal.Exist(dir)
+	return exists
 }
 
 func isFile(path string) bool {
@@ -107,7 +119,7 @@ func isFile(path string) bool {
 func membersBelow(dir string) (found []string) {
 	entries, _ := os.ReadDir(dir) // dir may not exist yet
 	for _, e := range entries {
-		if below := filepath.Join(dir, e.Name()); wal.Exist(filepath.Join(below, "member", "wal")) {
+		if below := filepath.Join(dir, e.Name()); showsLog(filepath.Join(below, "member", "wal")) {
 			found = append(found, below)
 		}
 	}

@@ -1,6 +1,7 @@
 package embed
 
 import (
+	"fmt"
 	"log/slog"
 	"testing"
 	"time"
@@ -117,7 +118,7 @@ func TestValidateNamesTheMistake(t *testing.T) {
 		{"persistent checkpoints without checkpoints", func(c *Config) {
 			c.ExperimentalEnableLeaseCheckpointPersist = true
 		}, "setting experimental-enable-lease-checkpoint-persist requires experimental-enable-lease-checkpoint"},
-		{"cluster without URL", func(c *Config) { c.InitialCluster = "default" },
+		{"cluster without URL", func(c *Config) { c.InitialCluster = "default=" },
 			`member "default": URL scheme must be http, https, unix, or unixs:`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -193,6 +194,18 @@ func TestEachUnnamedMemberCountsSeparately(t *testing.T) {
 	require.Len(t, members, 3)
 	for name, urls := range members {
 		require.Len(t, urls, 1, name)
+	}
+}
+
+func TestAnEntryOfTheInitialClusterNeedsAName(t *testing.T) {
+	for form, entry := range map[string]string{
+		"http://a:1":              "http://a:1",
+		"a=http://a:1,http://b:1": "http://b:1",
+		"a:1":                     "a:1",
+		"a":                       "a",
+	} {
+		_, err := ParseInitialCluster(form)
+		require.ErrorContains(t, err, fmt.Sprintf("each entry must be NAME=URL, but one is %q", entry))
 	}
 }
 

@@ -178,7 +178,8 @@ func (e *Etcd) openMember() (*etcdserver.EtcdServer, error) {
 
 	sc := e.cfg.serverConfig(peers)
 	sc.Hop = e.hook()
-	if !wal.Exist(sc.WALDir()) {
+	hasLog, err := wal.Exist(sc.WALDir())
+	if err == nil && !hasLog { // NewServer reports a log that cannot be read
 		if err := e.cfg.checkNewMember(peers); err != nil {
 			return nil, err
 		}

@@ -39,10 +39,10 @@ func parseURLs(s string, parse func(string) (*url.URL, error)) ([]url.URL, error
 }
 
 // ParseInitialCluster parses name=url,name=url,… into a map from member names to sorted peer URLs. A name
-// is repeated if the member has several URLs. An entry without a name counts as a member of its own,
+// is repeated if the member has several URLs. An entry of the form =url counts as a member of its own,
 // because etcd 3.4's `member add` prints such entries for members that have never started. Empty
-// entries are ignored, because templates often leave a comma after the last member. An error wraps the
-// problem with the first invalid URL.
+// entries are ignored, because templates often leave a comma after the last member. If a URL is invalid,
+// the error wraps the problem with that URL.
 func ParseInitialCluster(s string) (map[string][]string, error) {
 	cluster := map[string][]string{}
 	for _, part := range strings.Split(s, ",") {
@@ -51,7 +51,10 @@ func ParseInitialCluster(s string) (map[string][]string, error) {
 			continue
 		}
 
-		name, raw, _ := strings.Cut(part, "=")
+		name, raw, found := strings.Cut(part, "=")
+		if !found {
+			return nil, fmt.Errorf("--initial-cluster: each entry must be NAME=URL, but one is %q", part)
+		}
 		if name == "" {
 			name = raw
 		}

@@ -33,10 +33,15 @@ func main() {
 // is damaged, dump prints the records up to the damage and returns an error that locates the damage.
 func dump(out io.Writer, dir string) error {
 	walDir := dir
-	if !wal.Exist(walDir) {
+	exists, err := wal.Exist(walDir)
+	if err == nil && !exists {
 		walDir = filepath.Join(dir, "member", "wal")
+		exists, err = wal.Exist(walDir)
 	}
-	if !wal.Exist(walDir) {
+	if err != nil {
+		return err
+	}
+	if !exists {
 		return fmt.Errorf("there is no log in %s; name the member's --data-dir, or its --wal-dir if it has one", dir)
 	}
 

@@ -31,7 +31,7 @@ var errForeign = errors.New("the directory belongs to another member or cluster"
 func openLog(lg *slog.Logger, dir, owner string) (*diskLog, error) {
 	l, err := durable.New(durable.Config{Logger: lg, Dir: dir, KeepSegments: keepFiles, KeepSnapshots: keepFiles})
 	if err != nil {
-		return nil, fmt.Errorf("cannot use the directory %s (choose another with -dir): %w", dir, err)
+		return nil, fmt.Errorf("cannot use -dir %s: %w", dir, err)
 	}
 	return &diskLog{Log: l, dir: dir, owner: owner}, nil
 }
@@ -49,7 +49,11 @@ func (l *diskLog) Load() (raftexample.Saved, error) {
 }
 
 func (l *diskLog) load() (found durable.Found, err error) {
-	if !l.Exist() {
+	exists, err := l.Exist()
+	if err != nil {
+		return found, err
+	}
+	if !exists {
 		return found, l.Create([]byte(l.owner))
 	}
 

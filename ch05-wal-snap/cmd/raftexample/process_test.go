@@ -305,7 +305,7 @@ func TestStartupErrorsSuggestAFix(t *testing.T) {
 		"serve":                         "unexpected argument",
 		"-cluster 1=http://" + taken.Addr().String() + " -dir " + dir:         "choose another address with -listen",
 		"-cluster " + free + " -dir " + busy:                                  "another process uses",
-		"-cluster " + free + " -dir " + filepath.Join("process_test.go", "x"): "choose another with -dir",
+		"-cluster " + free + " -dir " + filepath.Join("process_test.go", "x"): "cannot use -dir",
 		"-id 2 -cluster 2=http://" + address + " -dir " + oneMembersLog(t):    `was created with "-id 1`,
 		"-cluster " + free + ",2=http://127.0.0.1:1 -dir " + oneMembersLog(t): "belongs to another member or cluster",
 	} {

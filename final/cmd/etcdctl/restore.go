@@ -104,7 +104,7 @@ func (f *restoreFlags) resolve() error {
 
 	members, err := embed.ParseInitialCluster(f.cluster)
 	if err != nil {
-		return errors.Unwrap(err) // etcdctl 3.4 prints only what is wrong with the URL
+		return cmp.Or(errors.Unwrap(err), err) // for an invalid URL, etcdctl 3.4 prints only what is wrong with it
 	}
 	own, err := embed.ParsePeerURLs(f.peerURLs)
 	if err != nil {
@@ -142,23 +142,24 @@ func (f *restoreFlags) resolve() error {
 		f.memberWAL = f.walDir
 	}
 
-	if isNotEmpty(f.dataDir) {
-		return fmt.Errorf("data-dir %q exists", f.dataDir)
+	err = checkUnused("data-dir", f.dataDir)
+	if err == nil && f.walDir != "" {
+		err = checkUnused("wal-dir", f.walDir)
 	}
-	if f.walDir != "" && isNotEmpty(f.walDir) {
-		return fmt.Errorf("wal-dir %q exists", f.walDir)
-	}
-	return nil
+	return err
 }
 
-// isNotEmpty reports whether path exists and is anything other than an empty directory. Restoring
-// into an empty directory is allowed, because it may be the mount point of a new disk.
-func isNotEmpty(path string) bool {
+// checkUnused returns an error unless path, the value of the named flag, does not exist or is an empty
+// directory. Restoring into an empty directory is allowed, because it may be the mount point of a new disk.
+func checkUnused(flag, path string) error {
 	entries, err := fileutil.ReadDir(path)
-	if err != nil {
-		return !os.IsNotExist(err)
+	switch {
+	case err != nil && !os.IsNotExist(err):
+		return fmt.Errorf("cannot use %s %q: %w", flag, path, err)
+	case slices.ContainsFunc(entries, isData):
+		return fmt.Errorf("%s %q exists", flag, path)
 	}
-	return slices.ContainsFunc(entries, isData)
+	return nil
 }
 
 // isData reports whether e is anything but the lost+found directory that a new file system contains.

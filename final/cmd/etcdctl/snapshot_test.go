@@ -75,7 +75,7 @@ func TestSnapshotCommandsMatchDebian(t *testing.T) {
 		{"no file", "none.db --data-dir d8"},
 		{"no argument", ""},
 		{"unknown name", saved + " --data-dir d9 --name x"},
-		{"bad cluster", saved + " --data-dir d9 --initial-cluster bad"},
+		{"bad cluster", saved + " --data-dir d9 --initial-cluster default=bad"},
 		{"other URLs", saved + " --data-dir d9 --initial-advertise-peer-urls http://127.0.0.1:1"},
 		{"bad URLs", saved + " --data-dir d9 --initial-advertise-peer-urls bad"},
 	} {

@@ -61,12 +61,13 @@ func serverArgs(dir string, more ...string) []string {
 		more...)
 }
 
-// fingerprint returns the size and hash of every file below dir.
+// fingerprint returns the size and hash of every file below dir, and also lists the directories.
 func fingerprint(t *testing.T, dir string) map[string]string {
 	t.Helper()
 	files := map[string]string{}
 	require.NoError(t, filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
+			files[strings.TrimPrefix(path, dir)] = "directory"
 			return err
 		}
 		content, err := os.ReadFile(path)
@@ -128,6 +129,8 @@ func TestWrongCommandLinesAreRefusedInOneLine(t *testing.T) {
 		{"foreign scheme", []string{"--listen-peer-urls", "ftp://127.0.0.1:2380"}, "ftp://127.0.0.1:2380"},
 		{"nothing to advertise",
 			[]string{"--listen-client-urls", "http://127.0.0.1:2379"}, "--advertise-client-urls is required"},
+		{"cluster without names",
+			[]string{"--name", "a", "--initial-cluster", "http://localhost:2380"}, "each entry must be NAME=URL"},
 		{"election timeout too short",
 			[]string{"--heartbeat-interval", "100", "--election-timeout", "200"}, "--election-timeout"},
 

@@ -100,7 +100,7 @@ func (b *backup) run() error {
 	return etcdserver.WriteDataDir(b.backupDir, b.write)
 }
 
-// read loads the newest readable snapshot that the write-ahead log refers to. It then loads the log's
+// read loads the newest intact snapshot that the write-ahead log refers to. It then loads the log's
 // hard state and the entries that follow the snapshot.
 func (b *backup) read() error {
 	dir := logDir(b.dataDir, b.walDir)
@@ -116,6 +116,9 @@ func (b *backup) read() error {
 	}
 	for _, s := range slices.Backward(named) {
 		found, err := snap.Read(filepath.Join(snapDir(b.dataDir), snap.FileName(s.Term, s.Index)))
+		if errors.Is(err, os.ErrPermission) {
+			return err
+		}
 		if err == nil {
 			b.snapshot = *found
 			break
