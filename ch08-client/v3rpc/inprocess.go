@@ -8,6 +8,7 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch06-storage/interval"
 	"insideetcd/ch06-storage/mvcc"
+	"insideetcd/ch07-server/auth"
 	"insideetcd/ch08-client/clientv3"
 	"insideetcd/ch08-client/v3rpc/stub"
 )
@@ -83,14 +84,14 @@ type inProcessWatcher struct {
 }
 
 // Watch delivers events until ctx is done, the events are compacted, or the caller loses permission
-// to read the keys. Watch ignores the filter options. It does not check permissions at the start,
-// because locks and elections only watch keys that they have just read. As with the Watch service, a
-// watch that was started while authentication was off keeps running when authentication is enabled.
+// to read the keys. Watch ignores the filter options. It checks the permission before the first events,
+// and again whenever users or roles have changed. As with the Watch service, a watch that was started
+// while authentication was off keeps running when authentication is enabled.
 func (w inProcessWatcher) Watch(ctx context.Context, key string, opts ...clientv3.OpOption) clientv3.WatchChan {
 	op := clientv3.OpGet(key, opts...)
 	out := make(chan clientv3.WatchResponse)
 	keys := interval.New(op.KeyBytes(), op.RangeBytes())
-	authVersion := w.authorizer.AuthVersion()
+	var authVersion auth.Version // at the last permission check, or 0 before the first
 	predatesAuth := !w.authorizer.AuthEnabled()
 	stream := w.watchable.NewWatchStream()
 	_, err := stream.Watch(keys, mvcc.WatchOptions{StartRev: op.Rev()})

@@ -319,6 +319,45 @@ func TestStreamsEndWhenTheirPermissionIsRevoked(t *testing.T) {
 	})
 }
 
+// To observe an election, the server reads the leader, sends it, and then watches its key. A client that stops
+// reading can hold the server in between for as long as it likes, and must not escape a revocation that way. How
+// many large responses it takes depends on gRPC's buffers, so the test tries several numbers of leaders.
+func TestAStalledObserverGetsNothingAfterARevocation(t *testing.T) {
+	for leaders := 1; leaders <= 5; leaders++ {
+		inCluster(t, 0, 0, func(t *testing.T, c *cluster) {
+			a := newAccounts(t, c)
+			a.add("al")
+			a.permit("e/", "e0")
+			a.grant("al", "r")
+			al, cancel := context.WithTimeout(with(t.Context(), a.signIn("al")), time.Minute)
+			defer cancel()
+			observed, err := stub.NewElectionClient(a.keys).Observe(al, &v3electionpb.LeaderRequest{Name: []byte("e")})
+			require.NoError(t, err)
+
+			kv := stub.NewKVClient(a.keys)
+			put := func(leader int, value []byte) {
+				_, err := kv.Put(a.ctx(), &pb.PutRequest{Key: fmt.Append(nil, "e/", leader), Value: value})
+				require.NoError(t, err)
+			}
+			for leader := 1; leader <= leaders; leader++ {
+				put(leader, make([]byte, 300_000))
+				_, err := kv.DeleteRange(a.ctx(), &pb.DeleteRangeRequest{Key: fmt.Append(nil, "e/", leader-1)})
+				require.NoError(t, err)
+				time.Sleep(time.Second) // the server sends the new leader, unless it is stalled
+			}
+			a.revoke("al", "r")
+			put(leaders, []byte("secret"))
+
+			for err == nil {
+				var r *v3electionpb.LeaderResponse
+				r, err = observed.Recv()
+				require.NotEqual(t, "secret", string(r.GetKv().GetValue()), "after %d leaders", leaders)
+			}
+			require.ErrorContains(t, err, "permission denied")
+		})
+	}
+}
+
 // Provisioning tools set passwords again on every run, and some clients never reopen a watch that was canceled.
 // As in etcd, a new password therefore ends no watch, renewal, observer or wait for a lock.
 func TestStreamsSurviveANewPassword(t *testing.T) {
