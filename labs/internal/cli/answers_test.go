@@ -3,6 +3,7 @@ package cli
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -50,6 +51,35 @@ func TestPackWarnsOfAnswersThatCannotBeRead(t *testing.T) {
 		assert.Contains(t, said, "Hand in this file", c.name)
 		assert.Equal(t, c.warns, strings.Contains(said, unreadable), "%s: %s", c.name, said)
 	}
+}
+
+// A correct number earns no points if it is followed by a unit, so pack must say so while there is time to fix it.
+func TestPackWarnsOfAnAnswerThatIsNotANumber(t *testing.T) {
+	l := newLearner(t)
+	l.starts("-student ann")
+	write(t, l.workspace, answers, []byte(`{"answers": ["1024字节", "１０２４", 0, "three", ""]}`))
+
+	warnings := regexp.MustCompile(`Answer \d in answers.json is "[^"]*"`).FindAllString(unwrapped(l.runs("pack")), -1)
+	assert.Equal(t, []string{`Answer 1 in answers.json is "1024字节"`, `Answer 4 in answers.json is "three"`}, warnings)
+}
+
+// Ann mistypes her ID, so she answers the questions about another trace. The teacher renames her file, and must
+// learn why those answers earn no points. One of them also has a unit.
+func TestTheTeacherIsToldWhyAnswersEarnNoPoints(t *testing.T) {
+	testenv.Long(t)
+	l := newLearner(t)
+	l.starts("-student amn")
+	write(t, l.workspace, answers, []byte(`{"answers": ["1", "2 servers"]}`))
+	l.runs("pack")
+
+	desk, inbox := t.TempDir(), t.TempDir()
+	write(t, inbox, "ann.zip", read(t, l.workspace, "lab-2A-amn.zip"))
+	write(t, desk, "key", classKey)
+	write(t, desk, "class.csv", []byte("id\nann\n"))
+	table := unwrapped(l.runs("grade -lab 2A -sandbox none", "-all", inbox,
+		"-key", filepath.Join(desk, "key"), "-class", filepath.Join(desk, "class.csv")))
+	assert.Contains(t, table, "The answers are about the trace for the ID amn, but were graded against the trace for ann")
+	assert.Contains(t, table, `2A.q2: Answer 2 in answers.json is "2 servers"`)
 }
 
 // Ann's answers have a full-width comma. Every command and every kind of report must say so, even though her own

@@ -150,11 +150,13 @@ func (p *program) warnOfIgnored(l lab.Lab, state lab.State) {
 	}
 }
 
-// warnOfAnswers prints a warning if the grader could not read the student's answers.
+// warnOfAnswers prints a warning if the grader would refuse any of the student's answers.
 func (p *program) warnOfAnswers(l lab.Lab) {
 	grader := grade.Grader{Lab: l, In: p.in}
-	if _, warning := grader.Answers(os.DirFS(p.root)); warning != "" {
-		p.show("\n" + warning)
+	_, refusals := grader.Answers(os.DirFS(p.root))
+	refusals = slices.DeleteFunc(refusals, func(r string) bool { return r == "" })
+	if len(refusals) > 0 {
+		p.show("\n" + strings.Join(slices.Compact(refusals), "\n"))
 		p.say(texts.PackAgain)
 	}
 }

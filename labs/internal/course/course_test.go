@@ -115,6 +115,7 @@ func TestReadClass(t *testing.T) {
 		"b01\nb02\n":                             "needs a heading row",
 		"":                                       "needs a heading row",
 		"id\nb01\nB01\n":                         "twice",
+		"id\nb０１\n":                              "is not a valid ID",
 		"id\n../b01\n":                           "is not a valid ID",
 	} {
 		require.NoError(t, os.WriteFile(file, []byte(list), 0o644))

@@ -10,14 +10,17 @@ import (
 	"strings"
 
 	"insideetcd/labs/internal/texts"
+
+	"golang.org/x/text/width"
 )
 
 // studentID matches the IDs that are safe to use both as a file name and in a spreadsheet cell.
 var studentID = regexp.MustCompile(`^[\pL\pN][\pL\pN._@-]{0,63}$`)
 
-// CheckStudent returns an error if id is not a valid student ID.
+// CheckStudent returns an error if id is not a valid student ID. Full-width digits and letters are not allowed,
+// because such an ID would look right, but would get another trace and match nobody in the class.
 func CheckStudent(id string) error {
-	if !studentID.MatchString(id) {
+	if !studentID.MatchString(id) || width.Fold.String(id) != id {
 		return texts.Errorf(texts.NoStudentID, id)
 	}
 	return nil

@@ -155,9 +155,10 @@ func TestEachStudentGetsADifferentTrace(t *testing.T) {
 }
 
 // The file has a byte order mark, an answer with spaces around it, and an answer that is a number instead of a string.
+// Two answers were typed in full-width characters, and two are left out.
 func TestReadAnswersToleratesCommonVariations(t *testing.T) {
-	submitted := fstest.MapFS{"a": {Data: []byte("\ufeff" + `{"answers": [" yes ", 30000000, ""]}`)}}
+	submitted := fstest.MapFS{"a": {Data: []byte("\ufeff" + `{"answers": [" yes ", 30000000, "１０２４", "ｕ９", "", null]}`)}}
 	answers, err := readAnswers(submitted, "a")
 	require.NoError(t, err)
-	require.Equal(t, []string{"yes", "30000000", ""}, answers)
+	require.Equal(t, []string{"yes", "30000000", "1024", "u9", "", ""}, answers)
 }

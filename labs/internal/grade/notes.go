@@ -24,8 +24,11 @@ func (g Grader) notes(s Submission) (notes []string) {
 	}
 
 	// Readers who grade their own workspace need no ID, and then answer the questions without one.
-	if s.Student == "" && g.Sandbox != sandbox.Trusted {
+	switch {
+	case state.Student == "" && g.Sandbox != sandbox.Trusted:
 		notes = append(notes, g.say(texts.UnknownStudent, lab.StateFile))
+	case state.Student != "" && !strings.EqualFold(state.Student, s.Student):
+		notes = append(notes, g.say(texts.OtherTrace, state.Student, s.Student))
 	}
 
 	if note := g.Ignored(s.Files); note != "" {

@@ -17,6 +17,8 @@ import (
 	"insideetcd/labs/internal/report"
 	"insideetcd/labs/internal/runner"
 	"insideetcd/labs/internal/texts"
+
+	"golang.org/x/text/width"
 )
 
 // Ask builds the reference solution and runs it with the student's seed (see [OpenSeed]). It returns the
@@ -83,7 +85,7 @@ func (g Grader) questions(ctx context.Context, s Submission, r *report.Report) e
 		return nil
 	}
 
-	given, refusal := g.Answers(s.Files)
+	given, refusals := g.Answers(s.Files)
 	_, right, err := g.ask(ctx, s.Student)
 	if err != nil {
 		return err
@@ -98,10 +100,10 @@ func (g Grader) questions(ctx context.Context, s Submission, r *report.Report) e
 			Part:   report.Question,
 		}
 		switch {
-		case refusal != "":
+		case refusals[i] != "":
 			item.Status = report.Refused
-			item.Output = refusal
-		case i >= len(given) || given[i] == "":
+			item.Output = refusals[i]
+		case given[i] == "":
 			item.Status = string(runner.Todo)
 		case strings.EqualFold(given[i], right[i]):
 			item.Status = string(runner.Passed)
@@ -114,18 +116,28 @@ func (g Grader) questions(ctx context.Context, s Submission, r *report.Report) e
 	return nil
 }
 
-// Answers returns the student's answers to the lab's questions. If they cannot be read, it returns the reason instead.
-func (g Grader) Answers(submitted fs.FS) (answers []string, refusal string) {
-	file := g.Lab.Questions.File
-	answers, err := readAnswers(submitted, path.Join(g.Lab.Folder, file))
-	if err != nil {
-		return nil, g.say(texts.NoAnswers, file, texts.Of(err, g.In))
+// Answers returns the student's answer to each of the lab's questions. If an answer cannot be read, or does not have
+// the form that its question asks for, the element of refusals with the same index says so.
+func (g Grader) Answers(submitted fs.FS) (answers, refusals []string) {
+	q := g.Lab.Questions
+	given, err := readAnswers(submitted, path.Join(g.Lab.Folder, q.File))
+	answers = make([]string, len(q.Asked))
+	copy(answers, given)
+
+	refusals = make([]string, len(q.Asked))
+	for i, answer := range answers {
+		if err != nil {
+			refusals[i] = g.say(texts.NoAnswers, q.File, texts.Of(err, g.In))
+		} else if answer != "" && !q.Asked[i].HasForm(answer) {
+			refusals[i] = g.say(texts.WrongForm, i+1, q.File, answer)
+		}
 	}
-	return answers, ""
+	return answers, refusals
 }
 
-// readAnswers reads a student's answers from a JSON file. It tolerates numbers without quotes, and the encodings
-// that an upload may have, so that a workspace gets the same points as the submission that is packed from it.
+// readAnswers reads a student's answers from a JSON file. It tolerates numbers without quotes, and converts
+// full-width digits and letters to ASCII. It also accepts the encodings that an upload may have, so that a workspace
+// gets the same points as the submission that is packed from it.
 func readAnswers(files fs.FS, name string) (answers []string, err error) {
 	text, err := lab.ReadFile(files, name)
 	if err != nil {
@@ -143,7 +155,10 @@ func readAnswers(files fs.FS, name string) (answers []string, err error) {
 	}
 
 	for _, a := range given.Answers {
-		answers = append(answers, strings.TrimSpace(fmt.Sprint(a)))
+		if a == nil {
+			a = "" // null stands for an answer that is left out
+		}
+		answers = append(answers, strings.TrimSpace(width.Fold.String(fmt.Sprint(a))))
 	}
 	return answers, nil
 }

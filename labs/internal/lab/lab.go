@@ -13,6 +13,7 @@ package lab
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io/fs"
@@ -20,6 +21,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -110,10 +112,25 @@ type Mutants struct {
 // Questions describes the part of a lab in which the student answers questions about an execution trace.
 // Each student gets a different trace.
 type Questions struct {
-	Test   string      `json:"test"` // the test that prints the trace and the answers for a given -lab.seed
-	File   string      `json:"file"` // the file in the lab's directory for the student's answers
-	Asked  []lang.Text `json:"asked"`
-	Points int         `json:"points"` // the total for all questions
+	Test   string     `json:"test"` // the test that prints the trace and the answers for a given -lab.seed
+	File   string     `json:"file"` // the file in the lab's directory for the student's answers
+	Asked  []Question `json:"asked"`
+	Points int        `json:"points"` // the total for all questions
+}
+
+// Question is one question about an execution trace.
+type Question struct {
+	lang.Text
+
+	// Form is a regular expression for the possible answers. If it is empty, the answer is a whole number.
+	Form string `json:"form"`
+}
+
+// HasForm reports whether answer has the form that q asks for, ignoring case.
+func (q Question) HasForm(answer string) bool {
+	form := cmp.Or(q.Form, "0|[1-9][0-9]*")
+	matches, _ := regexp.MatchString("(?i)^("+form+")$", answer) // the verify command finds an invalid Form
+	return matches
 }
 
 // Load reads all labs in the tree at root and returns them sorted by ID, which is the book's order.

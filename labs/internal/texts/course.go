@@ -29,8 +29,8 @@ var (
 		ZH: "%s必須是UTF-8編碼的CSV檔案：表頭中要有「id」或「學號」，下面每位學生佔一行。",
 	}
 	NoStudentID = lang.Text{
-		EN: "%q is not a valid ID. An ID begins with a letter or digit, and may also contain . _ @ -",
-		ZH: "%q不是合法的學號。學號必須以字母或數字開頭，只能包含字母、數字和這些符號：. _ @ -",
+		EN: "%q is not a valid ID. An ID begins with a letter or digit, and may also contain . _ @ -, but no full-width characters.",
+		ZH: "%q不是合法的學號。學號必須以字母或數字開頭，不能用全形字元，只能包含字母、數字和這些符號：. _ @ -",
 	}
 	StudentTwice  = lang.Text{EN: "%s appears twice in the class list.", ZH: "%s在名單裡出現了兩次。"}
 	NoAssignments = lang.Text{

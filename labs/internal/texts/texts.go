@@ -371,6 +371,14 @@ var (
 		EN: "No student ID could be read from %s. The questions depend on the ID, so correct answers may have been marked wrong. Hand in the file that `go run ./labs pack` creates.",
 		ZH: "沒能從%s中讀到學號。問答題的答案因學號而異，所以答對的題也可能被判錯。需要用`go run ./labs pack`重新打包並繳交。",
 	}
+	OtherTrace = lang.Text{
+		EN: "The answers are about the trace for the ID %s, but were graded against the trace for %s, so correct ones may have been marked wrong.",
+		ZH: "問答題是按學號%s的執行軌跡作答的，評分用的卻是%s的軌跡，所以答對的題也可能被判錯。",
+	}
+	WrongForm = lang.Text{
+		EN: "Answer %d in %s is %.60q, which earns no points because it is not in the form that the question asks for. A number must be written in digits, with no unit.",
+		ZH: "第%d題在%s中的答案是%.60q，不符合題目要求的格式，所以不能得分。數值要用0到9書寫，不要帶單位。",
+	}
 	WrongAnswer = lang.Text{
 		EN: "%.60q is not the right answer. Run `go run ./labs question` to see the trace again.",
 		ZH: "%.60q不是正確答案。用`go run ./labs question`可以再看一遍執行軌跡。",

@@ -42,7 +42,10 @@ func (v Verifier) names(context.Context) (string, error) {
 	}
 
 	wrong := slices.Concat(v.notInReadme(lang.English), v.notInReadme(lang.Traditional))
-	all := append([]lang.Text{v.Lab.Title, v.Lab.Readme}, v.Lab.Questions.Asked...)
+	all := []lang.Text{v.Lab.Title, v.Lab.Readme}
+	for _, q := range v.Lab.Questions.Asked {
+		all = append(all, q.Text)
+	}
 	for _, t := range v.Lab.Steps() {
 		if len(t.Hints) != 3 {
 			wrong = append(wrong, fmt.Sprintf("task %s has %d hints, not three", t.ID, len(t.Hints)))
