@@ -1,51 +1,80 @@
 package history
 
 import (
+	"fmt"
 	"testing"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
-	"insideetcd/ch01-intro/support/lang"
 )
 
 // Task 1A.4: evaluating the compares of a transaction.
 
-// In the example store, a has version 3, c has version 1, and b has been deleted. A compare on a range holds only if
-// it holds for every existing key in the range.
+// expectCompare applies c to the keys in [key, end), and checks whether it holds. The format describes the compare,
+// and has a %s in place of the keys.
+func (s *store) expectCompare(rule, format, key, end string, c *pb.Compare, want bool) {
+	s.T.Helper()
+	c.Key, c.RangeEnd = []byte(key), []byte(end)
+	what := fmt.Sprintf(format, interval(c.Key, c.RangeEnd))
+	expect(s, rule, labelSucceeded, want, s.succeeds(what, c))
+}
+
+// version returns a compare of the version with n.
+func version(result pb.Compare_CompareResult, n int64) *pb.Compare {
+	return &pb.Compare{Result: result, TargetUnion: &pb.Compare_Version{Version: n}}
+}
+
+// value returns a compare of the value with v.
+func value(result pb.Compare_CompareResult, v string) *pb.Compare {
+	return &pb.Compare{Target: pb.Compare_VALUE, Result: result, TargetUnion: &pb.Compare_Value{Value: []byte(v)}}
+}
+
+// A compare on a range holds only if it holds for every existing key in the range. In this store, a has version 3,
+// and b, c and d have version 1. The value of a is z, that of c is x, and those of b and d are empty. Only b has
+// a lease.
 func TestACompareHoldsForEveryKey(t *testing.T) {
-	s := example(t)
+	s := longer(t)
 	for _, c := range []struct {
-		what    lang.Text
+		format, key, end string
+		compare          *pb.Compare
+		want             bool
+	}{
+		{"version(%s) = 3", "a", "", version(pb.Compare_EQUAL, 3), true},
+		{"lease(%s) = 0", "b", "", &pb.Compare{Target: pb.Compare_LEASE}, false},
+		{"version(%s) = 3", "a", "c", version(pb.Compare_EQUAL, 3), false},
+		{"version(%s) = 3", "a", "b", version(pb.Compare_EQUAL, 3), true},
+		{"version(%s) = 1", "a", "z", version(pb.Compare_EQUAL, 1), false},
+		{"version(%s) != 1", "a", "z", version(pb.Compare_NOT_EQUAL, 1), false},
+		{`value(%s) = ""`, "b", "", value(pb.Compare_EQUAL, ""), true},
+		{`value(%s) = ""`, "b", "z", value(pb.Compare_EQUAL, ""), false},
+	} {
+		s.expectCompare(ruleEvery, c.format, c.key, c.end, c.compare, c.want)
+	}
+
+	// In the example store, b has been deleted and does not count. The end "\x00" means that the interval has no end.
+	example(t).expectCompare(ruleEvery, "version(%s) = 1", "b", "\x00", version(pb.Compare_EQUAL, 1), true)
+}
+
+// In the example store, b has been deleted, so the interval [b, c) is empty too. In both cases all numbers count as
+// 0, but any compare of the value fails, even "not equal". A compare without a TargetUnion compares with 0 or "".
+func TestAMissingKeyHasZerosButNoValue(t *testing.T) {
+	for _, c := range []struct {
+		format  string
 		compare *pb.Compare
 		want    bool
 	}{
-		{lang.Text{EN: "version of a = 3", ZH: "a的version = 3"}, versionIs("a", "", 3), true},
-		{lang.Text{EN: "version of a = 2", ZH: "a的version = 2"}, versionIs("a", "", 2), false},
-		{lang.Text{EN: "version of [a, z) = 3", ZH: "[a, z)的version = 3"}, versionIs("a", "z", 3), false},
-		{lang.Text{EN: "version of [a, z) = 1", ZH: "[a, z)的version = 1"}, versionIs("a", "z", 1), false},
-		{lang.Text{EN: "version of [b, z) = 1", ZH: "[b, z)的version = 1"}, versionIs("b", "z", 1), true},
+		{"version(%s) = 0", version(pb.Compare_EQUAL, 0), true},
+		{"version(%s) = 1", version(pb.Compare_EQUAL, 1), false},
+		{"version(%s) < 1", version(pb.Compare_LESS, 1), true},
+		{"version(%s) > 0", version(pb.Compare_GREATER, 0), false},
+		{"create(%s) = 0", &pb.Compare{Target: pb.Compare_CREATE}, true},
+		{"mod(%s) = 0", &pb.Compare{Target: pb.Compare_MOD}, true},
+		{"lease(%s) = 0", &pb.Compare{Target: pb.Compare_LEASE}, true},
+		{`value(%s) = ""`, &pb.Compare{Target: pb.Compare_VALUE}, false},
+		{`value(%s) != "x"`, value(pb.Compare_NOT_EQUAL, "x"), false},
+		{`value(%s) < "x"`, value(pb.Compare_LESS, "x"), false},
 	} {
-		expect(s, ruleEvery, labelSucceeded, c.want, s.succeeds(c.what, c.compare))
+		for _, end := range []string{"", "c"} {
+			example(t).expectCompare(ruleMissing, c.format, "b", end, c.compare, c.want)
+		}
 	}
-}
-
-// In the example store, a exists and b has been deleted. The version of a missing key counts as 0, but any compare
-// of its value fails, even "not equal".
-func TestAMissingKeyHasZerosButNoValue(t *testing.T) {
-	s := example(t)
-	succeeded := s.succeeds(lang.Text{EN: "version of b = 0", ZH: "b的version = 0"}, versionIs("b", "", 0))
-	expect(s, ruleMissing, labelSucceeded, true, succeeded)
-	succeeded = s.succeeds(lang.Text{EN: "version of b = 1", ZH: "b的version = 1"}, versionIs("b", "", 1))
-	expect(s, ruleMissing, labelSucceeded, false, succeeded)
-
-	c := &pb.Compare{Key: []byte("b"), Target: pb.Compare_VALUE}
-	succeeded = s.succeeds(lang.Text{EN: `value of b = ""`, ZH: `b的值 = ""`}, c)
-	expect(s, ruleMissing, labelSucceeded, false, succeeded)
-
-	c.Result = pb.Compare_NOT_EQUAL
-	succeeded = s.succeeds(lang.Text{EN: `value of b != ""`, ZH: `b的值 != ""`}, c)
-	expect(s, ruleMissing, labelSucceeded, false, succeeded)
-
-	c.Key = []byte("a")
-	succeeded = s.succeeds(lang.Text{EN: `value of a != ""`, ZH: `a的值 != ""`}, c)
-	expect(s, ruleEvery, labelSucceeded, true, succeeded)
 }

@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch01-intro/api/mvccpb"
 	"insideetcd/ch01-intro/model"
 	"insideetcd/ch01-intro/support/lang"
@@ -40,10 +41,21 @@ func TestWatchesAgreeWithReads(t *testing.T) {
 		}
 	})
 
+	// What a writer asks for in its response must not affect what a watcher receives.
+	s := example(t)
+	s.putWith(&pb.PutRequest{Key: []byte("a"), PrevKv: true})
+	for _, e := range s.events(s.watch("a", "", 7)) {
+		expect(s, rulePrevious, "PrevKv", "none", show(e.PrevKv))
+	}
+
 	// Random runs may miss a bug that loses data or breaks a central rule, so also test for those directly.
 	TestThePutsOfATransactionHaveOneRevision(t)
 	TestAPutDoesNotChangeThePast(t)
 	TestADeleteAddsOneRevision(t)
+	TestADeleteReportsWhatItDeleted(t)
+	TestAWatchGetsTheChangesOfItsKeys(t)
+	TestAWatcherAdvances(t)
+	TestAnEventHasThePreviousValue(t)
 	TestACompactionEndsAWatchThatIsBehind(t)
 }
 

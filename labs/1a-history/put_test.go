@@ -6,51 +6,79 @@ import (
 	"testing"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
+	"insideetcd/ch01-intro/api/mvccpb"
 	"insideetcd/ch01-intro/support/lang"
 )
 
 // Task 1A.2: writing a key.
 
 // A generation is the life of a key from its creation to its deletion. The example store is at revision 6. In it, a
-// was created at revision 2 and has version 3, b has been deleted, and d has never existed.
+// was created at revision 2 and has version 3, b has been deleted, and d has never existed. Neither a compaction
+// nor an empty value ends a generation.
 func TestAPutBeginsOrContinuesAGeneration(t *testing.T) {
 	s := example(t)
-	s.put("d", "x")
-	expect(s, ruleGeneration, lang.Text{EN: "a new key", ZH: "新的鍵"},
-		"d=x (create 7, mod 7, version 1)", show(s.get("d")))
-
-	s.put("a", "z")
-	expect(s, ruleGeneration, lang.Text{EN: "an existing key", ZH: "已存在的鍵"},
-		"a=z (create 2, mod 8, version 4)", show(s.get("a")))
-
-	s.put("b", "y")
-	expect(s, ruleGeneration, lang.Text{EN: "a key that was deleted", ZH: "刪除後重建的鍵"},
-		"b=y (create 9, mod 9, version 1)", show(s.get("b")))
+	s.compact(6)
+	for _, c := range []struct{ key, value, want string }{
+		{"d", "x", "d=x (create 7, mod 7, version 1)"},
+		{"a", "z", "a=z (create 2, mod 8, version 4)"},
+		{"b", "", "b= (create 9, mod 9, version 1)"},
+		{"b", "y", "b=y (create 9, mod 10, version 2)"},
+	} {
+		s.put(c.key, c.value)
+		expect(s, ruleGeneration, c.key, c.want, show(s.get(c.key)))
+	}
 }
 
+// The store is at revision 6. A transaction creates d, overwrites a and creates b, all at revision 7.
 func TestThePutsOfATransactionHaveOneRevision(t *testing.T) {
-	s := start(t)
-	txn := &pb.TxnRequest{Success: []*pb.RequestOp{putOp("a", "x"), putOp("b", "y")}}
-	s.do(txn, lang.Text{EN: "txn: put a = x, put b = y", ZH: "交易：寫入a = x，寫入b = y"})
+	s := example(t)
+	txn := &pb.TxnRequest{Success: []*pb.RequestOp{putOp("d", "x"), putOp("a", "y"), putOp("b", "z")}}
+	r := s.do(txn, lang.Text{EN: "txn: put d = x, put a = y, put b = z", ZH: "交易：寫入d = x，寫入a = y，寫入b = z"})
 
-	want := "a=x (create 2, mod 2, version 1), b=y (create 2, mod 2, version 1)"
-	expect(s, ruleOneRevision, lang.Text{EN: "keys", ZH: "所有的鍵"}, want, s.read(0))
+	expect(s, ruleOneRevision, labelNewChanges, "7 PUT d, 7 PUT a, 7 PUT b", changes((*s.history())[6:]))
+	expect(s, ruleOneRevision, "b", "b=z (create 7, mod 7, version 1)", show(s.get("b")))
+	for _, op := range r.(*pb.TxnResponse).Responses {
+		expect(s, ruleResponse, labelHeaderRevision, 7, op.GetResponsePut().GetHeader().GetRevision())
+	}
 }
 
-// The history must not share memory with a request or a response. The test clears the bytes of both, and expects
-// the history to be as before, plus the new put.
+// The history must not share memory with a request or a response, whether the key is new or not, and whatever the
+// put keeps. The test clears the bytes of both, and expects the history to be as before, plus the new put.
 func TestAPutDoesNotChangeThePast(t *testing.T) {
-	s := example(t)
-	past := s.Timeline()
-	r := &pb.PutRequest{Key: []byte("a"), Value: []byte("v"), PrevKv: true}
-	what := lang.Text{EN: "put a = v, with PrevKv", ZH: "寫入a = v，PrevKv為true"}
-	previous := s.do(r, what).(*pb.PutResponse).PrevKv
+	for _, r := range []*pb.PutRequest{
+		{Key: []byte("a"), Value: []byte("v")},
+		{Key: []byte("a"), Value: []byte("v"), IgnoreLease: true},
+		{Key: []byte("b"), Value: []byte("v")},
+		{Key: []byte("a"), IgnoreValue: true},
+	} {
+		s := example(t)
+		past := s.Timeline()
+		r.PrevKv = true
+		previous := s.putWith(r).PrevKv
+		_, added, _ := strings.Cut(s.Timeline(), "delete b\n")
 
-	s.Tell(lang.Text{EN: "the client overwrites the bytes of its request and of the response", ZH: "客戶端改寫了請求和回應中的位元組"})
-	clear(r.Key)
-	clear(r.Value)
-	clear(previous.GetValue())
-	s.expectHistory(past + "7.0  put    a = v      create 2, mod 7, version 4\n")
+		s.overwrite(&mvccpb.KeyValue{Key: r.Key, Value: r.Value}, previous)
+		s.expectHistory(past + added)
+	}
+}
+
+// putWith executes a put that has options, and shows them all in the test's story.
+func (s *store) putWith(r *pb.PutRequest) *pb.PutResponse {
+	s.T.Helper()
+	return s.do(r, lang.Text{EN: "put {%v}", ZH: "寫入{%v}"}, r).(*pb.PutResponse)
+}
+
+// overwrite clears the bytes of the keys and values, as a client may do when it reuses its buffers.
+func (s *store) overwrite(kvs ...*mvccpb.KeyValue) {
+	s.T.Helper()
+	s.Tell(lang.Text{
+		EN: "the client overwrites the bytes of the keys and values that it has sent or received",
+		ZH: "客戶端改寫了自己發出或收到的鍵和值中的位元組",
+	})
+	for _, kv := range kvs {
+		clear(kv.GetKey())
+		clear(kv.GetValue())
+	}
 }
 
 // expectHistory checks the store's whole history. Bytes that a test has cleared are shown as "?".
@@ -60,46 +88,52 @@ func (s *store) expectHistory(want string) {
 	expect(s, rulePast, lang.Text{EN: "history", ZH: "歷史"}, "\n"+want, "\n"+got)
 }
 
-// A response has a PrevKv only if the request asks for it and the key exists. The key b has been deleted.
+// A response has a PrevKv only if the request asks for it and the key exists. The store is at revision 7, in which b
+// was created with lease 9. The key e does not exist.
 func TestAPutReportsItsRevisionAndPrevKv(t *testing.T) {
-	s := example(t)
-	r := s.put("a", "v")
-	expect(s, ruleResponse, labelHeaderRevision, 7, r.GetHeader().GetRevision())
-	expect(s, ruleResponse, "PrevKv", "none", show(r.PrevKv))
-
-	request := &pb.PutRequest{Key: []byte("a"), PrevKv: true}
-	r = s.do(request, lang.Text{EN: "put a, with PrevKv", ZH: "寫入a，PrevKv為true"}).(*pb.PutResponse)
-	expect(s, ruleResponse, "PrevKv", "a=v (create 2, mod 7, version 4)", show(r.PrevKv))
-
-	request = &pb.PutRequest{Key: []byte("b"), PrevKv: true}
-	r = s.do(request, lang.Text{EN: "put b, with PrevKv", ZH: "寫入b，PrevKv為true"}).(*pb.PutResponse)
-	expect(s, ruleResponse, "PrevKv", "none", show(r.PrevKv))
+	for _, c := range []struct {
+		request *pb.PutRequest
+		want    string
+	}{
+		{&pb.PutRequest{Key: []byte("a")}, "none"},
+		{&pb.PutRequest{Key: []byte("a"), IgnoreValue: true, IgnoreLease: true}, "none"},
+		{&pb.PutRequest{Key: []byte("a"), PrevKv: true}, "a=z (create 2, mod 5, version 3)"},
+		{&pb.PutRequest{Key: []byte("b"), PrevKv: true}, "b= (create 7, mod 7, version 1) lease 9"},
+		{&pb.PutRequest{Key: []byte("e"), PrevKv: true}, "none"},
+	} {
+		s := longer(t)
+		r := s.putWith(c.request)
+		expect(s, ruleResponse, labelHeaderRevision, 8, r.GetHeader().GetRevision())
+		expect(s, ruleResponse, "PrevKv", c.want, show(r.PrevKv))
+	}
 }
 
-// In the example store, a has the value z and no lease. The last two puts set neither IgnoreValue nor IgnoreLease,
-// so they drop the lease and replace the value, even with an empty one.
+// The test writes the same key again and again. Unless a put says to keep the value or the lease, it replaces them,
+// even with an empty value or with no lease. Every put counts as a new version, whatever it keeps.
 func TestAPutCanKeepValueOrLease(t *testing.T) {
-	s := example(t)
-	state := func() string {
-		return fmt.Sprintf("value %q, lease %d", s.get("a").GetValue(), s.get("a").GetLease())
+	s := start(t)
+	for _, id := range []int64{8, 9} {
+		s.do(&pb.LeaseGrantRequest{ID: id}, lang.Text{EN: "grant lease %d", ZH: "申請租約%d"}, id)
 	}
-	s.do(&pb.LeaseGrantRequest{ID: 9}, lang.Text{EN: "grant lease 9", ZH: "申請租約9"})
 
-	keepValue := &pb.PutRequest{Key: []byte("a"), Lease: 9, IgnoreValue: true}
-	s.do(keepValue, lang.Text{EN: "put a, with lease 9 and IgnoreValue", ZH: "寫入a，帶上租約9，IgnoreValue為true"})
-	expect(s, ruleKeep, "a", `value "z", lease 9`, state())
-
-	keepLease := &pb.PutRequest{Key: []byte("a"), Value: []byte("v"), IgnoreLease: true}
-	s.do(keepLease, lang.Text{EN: "put a = v, with IgnoreLease", ZH: "寫入a = v，IgnoreLease為true"})
-	expect(s, ruleKeep, "a", `value "v", lease 9`, state())
-
-	keepBoth := &pb.PutRequest{Key: []byte("a"), IgnoreValue: true, IgnoreLease: true}
-	s.do(keepBoth, lang.Text{EN: "put a, with IgnoreValue and IgnoreLease", ZH: "寫入a，IgnoreValue和IgnoreLease都為true"})
-	expect(s, ruleKeep, "a", `value "v", lease 9`, state())
-
-	s.put("a", "w")
-	expect(s, ruleKeep, "a", `value "w", lease 0`, state())
-
-	s.put("a", "")
-	expect(s, ruleKeep, "a", `value "", lease 0`, state())
+	for i, c := range []struct {
+		request *pb.PutRequest
+		want    string
+	}{
+		{&pb.PutRequest{Value: []byte("z"), Lease: 8}, `value "z", lease 8`},
+		{&pb.PutRequest{IgnoreValue: true, Lease: 9}, `value "z", lease 9`},
+		{&pb.PutRequest{Value: []byte("v"), IgnoreLease: true}, `value "v", lease 9`},
+		{&pb.PutRequest{IgnoreValue: true, IgnoreLease: true}, `value "v", lease 9`},
+		{&pb.PutRequest{IgnoreValue: true}, `value "v", lease 0`},
+		{&pb.PutRequest{Lease: 8}, `value "", lease 8`},
+		{&pb.PutRequest{Value: []byte("w"), Lease: 9}, `value "w", lease 9`},
+		{&pb.PutRequest{IgnoreLease: true}, `value "", lease 9`},
+		{&pb.PutRequest{Value: []byte("x")}, `value "x", lease 0`},
+	} {
+		c.request.Key = []byte("a")
+		s.putWith(c.request)
+		a := s.get("a")
+		expect(s, ruleKeep, "a", c.want, fmt.Sprintf("value %q, lease %d", a.GetValue(), a.GetLease()))
+		expect(s, ruleGeneration, "version", i+1, a.GetVersion())
+	}
 }

@@ -42,16 +42,16 @@ var (
 		ZH: "值和租約：都取自請求；但IgnoreValue為true時沿用原來的值，IgnoreLease為true時沿用原來的租約（任務1A.2）",
 	})
 	ruleDelete = explain.Rule(lang.Text{
-		EN: "delete: each existing key in the interval gets exactly one change, and no other key is affected (task 1A.3; book §1.2)",
-		ZH: "刪除：對區間內現有的每個鍵，各追加一個刪除變更；其他鍵不受影響（任務1A.3；書中§1.2）",
+		EN: "delete: each existing key in the interval gets exactly one change, in key order and with the revision rev, and no other key is affected (task 1A.3; book §1.2)",
+		ZH: "刪除：對區間內現有的每個鍵，按鍵的順序各追加一個刪除變更，revision都用參數rev；其他鍵不受影響（任務1A.3；書中§1.2）",
 	})
 	ruleEvery = explain.Rule(lang.Text{
 		EN: "every key: a comparison is true if it holds for all keys that are currently in its interval (task 1A.4)",
 		ZH: "每個鍵都要滿足：區間內現有的鍵全都滿足條件，比較才成立（任務1A.4）",
 	})
 	ruleMissing = explain.Rule(lang.Text{
-		EN: "missing key: its numeric fields count as 0, and any comparison of its value is false (task 1A.4)",
-		ZH: "不存在的鍵：version等數字都當作0；如果比較的是值，一律不成立（任務1A.4）",
+		EN: "missing key: if an interval has no keys, the numeric fields count as 0, and any comparison of the value is false (task 1A.4)",
+		ZH: "不存在的鍵：區間內沒有鍵時，version等數字都當作0；如果比較的是值，一律不成立（任務1A.4）",
 	})
 	ruleEvents = explain.Rule(lang.Text{
 		EN: "events: a watcher receives the changes that it asked for, in history order, starting at the revision Next (task 1A.5; book §1.2)",
@@ -66,8 +66,8 @@ var (
 		ZH: "watch的終止：只有Next小於壓縮到的revision時，才傳回ErrCompacted；這時不傳回事件，watcher也保持不變（任務1A.5；書中§1.2）",
 	})
 	rulePrevious = explain.Rule(lang.Text{
-		EN: "previous value: if PrevKv is set, an event includes the key as it was one revision earlier, provided that revision can still be read (task 1A.5)",
-		ZH: "舊值：請求的PrevKv為true時，事件要附上這個鍵在前一個revision的狀態；那個revision已經不能讀，就不附（任務1A.5）",
+		EN: "previous value: if and only if the watch's PrevKv is set, an event includes the key as it was one revision earlier, provided that revision can still be read (task 1A.5)",
+		ZH: "舊值：watch請求的PrevKv為true時，事件才附上這個鍵在前一個revision的狀態；那個revision已經不能讀，就不附（任務1A.5）",
 	})
 	ruleMirror = explain.Rule(lang.Text{
 		EN: "one history: replaying the events up to a revision must give the same keys as a read at that revision (invariant 3)",

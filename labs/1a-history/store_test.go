@@ -27,6 +27,7 @@ var (
 	labelError          = lang.Text{EN: "error", ZH: "錯誤"}
 	labelEvents         = lang.Text{EN: "events", ZH: "事件"}
 	labelHeaderRevision = lang.Text{EN: "revision in the header", ZH: "Header中的revision"}
+	labelNewChanges     = lang.Text{EN: "new changes", ZH: "新追加的變更"}
 	labelSucceeded      = lang.Text{EN: "succeeded", ZH: "條件是否成立"}
 )
 
@@ -53,6 +54,22 @@ func example(t testing.TB) *store {
 	return s
 }
 
+// longer returns the example store with one more revision. Revision 7 creates b again, with an empty value and
+// lease 9, and also creates d with an empty value.
+func longer(t testing.TB) *store {
+	t.Helper()
+	s := example(t)
+	s.do(&pb.LeaseGrantRequest{ID: 9}, lang.Text{EN: "grant lease 9", ZH: "申請租約9"})
+	b := written("b", "", 7, 7, 1)
+	b.Kv.Lease = 9
+	*s.history() = append(*s.history(), b, written("d", "", 7, 7, 1))
+	s.Tell(lang.Text{
+		EN: `revision 7 is added: put b = "" with lease 9, put d = ""`,
+		ZH: `再填入revision 7：寫入b = ""，帶上租約9；寫入d = ""`,
+	})
+	return s
+}
+
 // history returns a pointer to the store's private list of changes. The tests fill the list directly, so that
 // the other tasks can be tested before put is implemented.
 func (s *store) history() *[]*mvccpb.Event {
@@ -72,14 +89,20 @@ func deleted(key string, rev int64) *mvccpb.Event {
 	return &mvccpb.Event{Type: mvccpb.Event_DELETE, Kv: &mvccpb.KeyValue{Key: []byte(key), ModRevision: rev}}
 }
 
-// show formats key-value pairs as "a=z (create 2, mod 5, version 3)". It returns "none" if there are none.
+// show formats key-value pairs as "a=z (create 2, mod 5, version 3)", followed by the lease if there is one. It
+// returns "none" if there are no pairs.
 func show(kvs ...*mvccpb.KeyValue) string {
 	var texts []string
 	for _, kv := range kvs {
-		if kv != nil {
-			texts = append(texts, fmt.Sprintf("%s=%s (create %d, mod %d, version %d)",
-				kv.Key, kv.Value, kv.CreateRevision, kv.ModRevision, kv.Version))
+		if kv == nil {
+			continue
 		}
+		text := fmt.Sprintf("%s=%s (create %d, mod %d, version %d)",
+			kv.Key, kv.Value, kv.CreateRevision, kv.ModRevision, kv.Version)
+		if kv.Lease != 0 {
+			text += fmt.Sprintf(" lease %d", kv.Lease)
+		}
+		texts = append(texts, text)
 	}
 	return list(texts)
 }
@@ -106,7 +129,7 @@ func interval(key, end []byte) string {
 	if len(end) == 0 {
 		return string(key)
 	}
-	return fmt.Sprintf("[%s, %s)", key, end)
+	return fmt.Sprintf("[%s, %s)", key, strings.ReplaceAll(string(end), "\x00", `"\x00"`))
 }
 
 // do executes a request that must succeed, and returns the response. The format and its arguments describe
@@ -199,8 +222,7 @@ func (s *store) events(w *model.Watcher) []*mvccpb.Event {
 	s.Tell(lang.Text{EN: "Events is called with Next = %d", ZH: "呼叫Events，Next = %d"}, w.Next)
 	events, next, err := s.Events(*w)
 	expect(s, ruleEnded, labelError, nil, err)
-	expect(s, ruleNext, lang.Text{EN: "the returned watcher has its Request", ZH: "傳回的watcher是否保留了Request"},
-		true, next.Request != nil)
+	expect(s, ruleNext, "Request", w.Request, next.Request)
 
 	*w = next
 	return events

@@ -7,6 +7,7 @@ import (
 	"insideetcd/ch02-raft/sim/paperengine"
 	"insideetcd/labs/internal/clusters"
 	"insideetcd/labs/internal/seeds"
+	"insideetcd/labs/internal/servers"
 )
 
 // This file is the lab's checkpoint. It runs whole clusters in virtual time, with all kinds of faults.
@@ -20,10 +21,16 @@ func TestElections(t *testing.T) {
 		clusters.Play(t, paperengine.Engine{}, c, tried, "2.1")
 	})
 
+	// A leader has voted for itself too. It refuses a rival from its own term, and remains the leader.
+	s := start(t, 3, servers.InTerm(1))
+	s.wins()
+	s.refuses(ruleOneVote, newer)
+
 	// Random runs may miss a bug that loses data or breaks a central rule, so also test for those directly.
 	TestOnlyAnUpToDateLogGetsTheVote(t)
 	TestOneVotePerTerm(t)
 	TestAVoteIsSavedBeforeItIsSent(t)
 	TestAMajorityElectsALeader(t)
 	TestEachServerCountsOnce(t)
+	TestASecondLeadershipResetsThePeers(t)
 }

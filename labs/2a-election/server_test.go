@@ -21,11 +21,29 @@ type server struct{ *servers.Server }
 // start returns server 1 of a cluster of n servers, as a follower.
 func start(t *testing.T, n int, options ...servers.Option) *server {
 	t.Helper()
-	return &server{servers.Start(t, map[string]string{"P2": ruleOneVote, "P7": rulePeers}, n, options...)}
+	s := &server{servers.Start(t, map[string]string{"P2": ruleOneVote, "P7": rulePeers}, n, options...)}
+	if s.PreVote || s.CheckQuorum || s.LeaseRead {
+		s.Tell("PreVote = %t, CheckQuorum = %t, LeaseRead = %t", s.PreVote, s.CheckQuorum, s.LeaseRead)
+	}
+	if first := s.Status().FirstIndex; first > 1 {
+		s.Tell(lang.Text{EN: "a snapshot has replaced the entries up to %d", ZH: "索引不超過%d的條目已經被快照代替"}, first-1)
+	}
+	return s
 }
 
 // withCheckQuorum is an option for start that enables CheckQuorum.
 func withCheckQuorum(c *paper.Config, _ *paper.Stored) { c.CheckQuorum = true }
+
+// withSnapshot is an option for start that replaces the first n entries of the log with a snapshot. Those entries
+// count as committed.
+func withSnapshot(n int) servers.Option {
+	return func(_ *paper.Config, disk *paper.Stored) {
+		for _, e := range disk.Entries[:n] {
+			disk.Snapshot, disk.Applied = paper.Snapshot{Index: e.Index, Term: e.Term}, e.Index
+		}
+		disk.Entries = disk.Entries[n:]
+	}
+}
 
 // campaigns makes the server a candidate without using the election timer. Server 2, acting as the leader of
 // the given term, sends it TimeoutNow. The candidate's output is then processed and discarded.
@@ -42,8 +60,10 @@ var expect = explain.Expect
 // These labels say which value a failed call to expect was checking.
 var (
 	labelGranted        = lang.Text{EN: "granted", ZH: "是否同意投票"}
+	labelLeader         = lang.Text{EN: "leader", ZH: "它認定的Leader"}
 	labelRole           = lang.Text{EN: "role", ZH: "角色"}
 	labelTerm           = lang.Text{EN: "term", ZH: "任期"}
+	labelTicksLeft      = lang.Text{EN: "ticks until the election timeout", ZH: "距離選舉逾時還有幾個tick"}
 	labelVote           = lang.Text{EN: "vote", ZH: "投給了誰（0表示沒有投）"}
 	labelVoteRequestsTo = lang.Text{EN: "RequestVote to", ZH: "RequestVote的接收方"}
 )

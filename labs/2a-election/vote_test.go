@@ -1,6 +1,7 @@
 package election
 
 import (
+	"fmt"
 	"reflect"
 	"testing"
 
@@ -16,47 +17,55 @@ import (
 // does not fail the tests of other rules.
 var newer = &paper.RequestVote{LastLogIndex: 1, LastLogTerm: 1}
 
-// After a server has voted for server 3, it refuses server 2 in the same term, but still grants a repeated request
-// from server 3. The arguments of s.answer are the candidate, its term and its request. The request named "newer"
+// transfer is like newer, but the leader has asked the candidate to take over, so s.disrupts is false for it.
+var transfer = &paper.RequestVote{LastLogIndex: 1, LastLogTerm: 1, Transfer: true}
+
+// expectVote delivers a request from a candidate in the given term, and checks whether the server grants its vote.
+func (s *server) expectVote(rule string, from, term uint64, request *paper.RequestVote, want bool) {
+	s.T.Helper()
+	granted, _ := s.answer(from, term, request)
+	expect(s, rule, labelGranted, want, granted)
+}
+
+// After a server has voted for server 3, it refuses servers 2 and 4 in the same term, but still grants a repeated
+// request from server 3. The numbers in s.expectVote are the candidate and its term. The request named "newer"
 // describes a log that is ahead of the voter's.
 func TestOneVotePerTerm(t *testing.T) {
 	s := start(t, 5, servers.InTerm(7))
-	granted, _ := s.answer(3, 7, newer)
-	expect(s, ruleOneVote, lang.Text{EN: "the vote for 3 is granted", ZH: "是否投票給節點3"}, true, granted)
+	s.expectVote(ruleOneVote, 3, 7, newer, true)
 	expect(s, ruleOneVote, labelVote, 3, s.Status().VotedFor)
 
-	granted, _ = s.answer(2, 7, newer)
-	expect(s, ruleOneVote, lang.Text{EN: "the vote for 2 is granted", ZH: "是否投票給節點2"}, false, granted)
-	expect(s, ruleOneVote, labelVote, 3, s.Status().VotedFor)
+	s.expectVote(ruleOneVote, 2, 7, newer, false)
+	s.expectVote(ruleOneVote, 4, 7, transfer, false)
 
-	granted, _ = s.answer(3, 7, newer)
-	what := lang.Text{
-		EN: "the vote is granted again when 3 repeats its request because the reply was lost",
-		ZH: "節點3沒收到回應，又問了一次，是否仍然同意",
-	}
-	expect(s, ruleOneVote, what, true, granted)
+	s.Tell(lang.Text{EN: "the reply to server 3 was lost, so it asks again", ZH: "節點3沒收到回應，所以再問一次"})
+	s.expectVote(ruleOneVote, 3, 7, newer, true)
+
+	// A candidate has given its vote to itself.
+	s.campaigns(7)
+	s.expectVote(ruleOneVote, 3, 8, newer, false)
 }
 
-// A vote for server 3 in term 7 does not prevent a vote for server 2 in term 8. The arguments of s.answer are the
-// candidate, its term and its request. The request named "newer" describes a log that is ahead of the voter's.
+// A vote for server 3 in term 7 does not prevent a vote for server 2 in term 8. The numbers in each call are the
+// candidate and its term. The request named "newer" describes a log that is ahead of the voter's.
 func TestEachTermHasItsOwnVote(t *testing.T) {
 	s := start(t, 5, servers.InTerm(7))
 	s.answer(3, 7, newer)
-	granted, _ := s.answer(2, 8, newer)
-	expect(s, ruleNewTerm, lang.Text{EN: "the vote for 2 is granted", ZH: "是否投票給節點2"}, true, granted)
-	expect(s, ruleNewTerm, labelTerm, 8, s.Status().Term)
+	s.expectVote(ruleNewTerm, 2, 8, newer, true)
 	expect(s, ruleNewTerm, labelVote, 2, s.Status().VotedFor)
 }
 
 // Server 3 asks for a vote in term 2, and its log is up to date. The reply must wait until that term and vote are on
-// disk.
+// disk. So must the replies to a duplicate of the request and to server 2, which both arrive before the save.
 func TestAVoteIsSavedBeforeItIsSent(t *testing.T) {
 	s := start(t, 3, servers.InTerm(1))
 	s.Output()
 	s.Receive(3, 2, newer)
+	s.Receive(3, 2, newer)
+	s.Receive(2, 2, newer)
 	out := s.Output()
 	_, afterSave := servers.Sent(out, paper.KindRequestVoteReply)
-	expect(s, ruleSaved, lang.Text{EN: "the reply waits for the save", ZH: "回應是否等到落盤才發出"}, true, afterSave)
+	expect(s, ruleSaved, lang.Text{EN: "all replies wait for the save", ZH: "回應是否都等到落盤才發出"}, true, afterSave)
 	saved := paper.HardState{}
 	if out.Save.State != nil {
 		saved = *out.Save.State
@@ -65,7 +74,8 @@ func TestAVoteIsSavedBeforeItIsSent(t *testing.T) {
 }
 
 // A server votes only for a candidate whose log is at least as up to date as its own. The column "mine" lists the
-// terms of the voter's entries, and "want" says whether the vote is granted.
+// terms of the voter's entries, and "want" says whether the vote is granted. The result is the same if a snapshot has
+// replaced the voter's entries, and in a leadership transfer.
 func TestOnlyAnUpToDateLogGetsTheVote(t *testing.T) {
 	for _, c := range []struct {
 		reason      lang.Text
@@ -94,47 +104,61 @@ func TestOnlyAnUpToDateLogGetsTheVote(t *testing.T) {
 		{lang.Text{EN: "an empty log", ZH: "Candidate的日誌是空的"}, []uint64{1}, 0, 0, false},
 	} {
 		t.Run(c.reason.EN, func(t *testing.T) {
-			s := start(t, 3, servers.WithLog(c.mine...))
-			granted, _ := s.answer(2, 9, &paper.RequestVote{LastLogIndex: c.index, LastLogTerm: c.term})
-			what := explain.Sprintf(lang.Text{EN: "granted (%s)", ZH: "是否同意投票（%s）"}, explain.Phrase(c.reason))
-			expect(s, ruleUpTo, what, c.want, granted)
-			if !c.want {
-				expect(s, ruleUpTo, labelVote, 0, s.Status().VotedFor)
+			for _, variant := range []struct {
+				snapshot int
+				transfer bool
+			}{{0, false}, {len(c.mine), false}, {0, true}} {
+				s := start(t, 3, servers.WithLog(c.mine...), withSnapshot(variant.snapshot))
+				request := &paper.RequestVote{LastLogIndex: c.index, LastLogTerm: c.term, Transfer: variant.transfer}
+				granted, _ := s.answer(2, 9, request)
+				what := explain.Sprintf(lang.Text{EN: "granted (%s)", ZH: "是否同意投票（%s）"}, explain.Phrase(c.reason))
+				expect(s, ruleUpTo, what, c.want, granted)
 			}
 		})
 	}
 }
 
+// A follower or a pre-candidate resets its timer each time it grants its vote, also for a repeated request. The
+// candidate has not won yet, so it does not count as the leader.
+//
+// This test sets the server's private role, because starting a pre-vote would need task 2A.1.
 func TestGrantingAVoteResetsTheTimer(t *testing.T) {
-	s := start(t, 3)
-	s.Ticks(timeout - 1)
-	granted, _ := s.answer(3, 2, newer)
-	expect(s, ruleOneVote, labelGranted, true, granted)
-	s.Ticks(timeout - 1)
-	expect(s, ruleTimer, labelRole, paper.Follower, s.Status().Role)
+	for _, role := range []paper.Role{paper.Follower, paper.PreCandidate} {
+		s := start(t, 3, servers.InTerm(2))
+		*(*paper.Role)(reflect.ValueOf(s.Server.Server).Elem().FieldByName("role").Addr().UnsafePointer()) = role
+		for range 2 {
+			s.Ticks(timeout - 1)
+			s.expectVote(ruleOneVote, 3, 2, newer, true)
+			expect(s, ruleTimer, labelTicksLeft, timeout, s.TicksLeft())
+			expect(s, ruleTimer, labelLeader, 0, s.Status().Leader)
+		}
+	}
 }
 
-// The server refuses server 3 twice: first because the log of server 3 is empty, and then because server 2 already
-// has the vote. Three ticks pass before each request, and must still be on the timer afterward. The vote for server
-// 2 resets the timer in between.
-//
-// This test reads the timer's private field, because letting the timer expire would need task 2A.1.
+// refuses lets three ticks pass, and delivers a request from server 3 that must be refused because of the given rule.
+// The refusal must leave the timer and the rest of the server's state as they were.
+func (s *server) refuses(rule string, request *paper.RequestVote) {
+	s.T.Helper()
+	s.Ticks(3)
+	before, left := s.Status(), s.TicksLeft()
+	s.expectVote(rule, 3, before.Term, request, false)
+	expect(s, ruleRefused, labelTicksLeft, left, s.TicksLeft())
+	expect(s, ruleRefused, "Status", fmt.Sprintf("%+v", before), fmt.Sprintf("%+v", s.Status()))
+}
+
+// The server refuses server 3 for each possible reason: the log of server 3 is empty, server 2 already has the vote,
+// the server is a candidate itself, or it has just heard from a leader.
 func TestRefusingAVoteDoesNotResetTheTimer(t *testing.T) {
-	s := start(t, 3, servers.WithLog(1))
-	refuses := func(rule string, request *paper.RequestVote) {
-		s.Ticks(3)
-		granted, _ := s.answer(3, 2, request)
-		expect(s, rule, labelGranted, false, granted)
+	s := start(t, 3, servers.WithLog(1), servers.InTerm(2))
+	s.refuses(ruleUpTo, &paper.RequestVote{})
+	s.answer(2, 2, newer)
+	s.refuses(ruleOneVote, newer)
+	s.campaigns(2)
+	s.refuses(ruleOneVote, newer)
 
-		elapsed := reflect.ValueOf(s.Server.Server).Elem().FieldByName("election").FieldByName("elapsed")
-		expect(s, ruleRefused, lang.Text{EN: "ticks on the election timer", ZH: "選舉計時器已經走過的tick數"},
-			3, int(elapsed.Int()))
-	}
-	upToDate := &paper.RequestVote{LastLogIndex: 1, LastLogTerm: 1}
-
-	refuses(ruleUpTo, &paper.RequestVote{})
-	s.answer(2, 2, upToDate)
-	refuses(ruleOneVote, upToDate)
+	s = start(t, 3, withCheckQuorum)
+	s.Receive(2, 2, &paper.AppendEntries{})
+	s.refuses(ruleDisrupt, newer)
 }
 
 // With CheckQuorum, a server refuses its vote for a minimum election timeout after it has heard from a leader. A
@@ -143,14 +167,21 @@ func TestRefusingAVoteDoesNotResetTheTimer(t *testing.T) {
 func TestNoVoteWhileALeaderIsActive(t *testing.T) {
 	s := start(t, 3, servers.InTerm(2), withCheckQuorum)
 	s.Receive(2, 2, &paper.AppendEntries{})
-	granted, _ := s.answer(3, 2, newer)
-	expect(s, ruleDisrupt, labelGranted, false, granted)
+	s.expectVote(ruleDisrupt, 3, 2, newer, false)
 
 	s.Ticks(shortest)
-	granted, _ = s.answer(3, 2, newer)
-	expect(s, ruleDisrupt, labelGranted, true, granted)
+	s.expectVote(ruleDisrupt, 3, 2, newer, true)
 
 	s.Receive(2, 2, &paper.AppendEntries{})
-	granted, _ = s.answer(3, 2, newer)
-	expect(s, ruleDisrupt, lang.Text{EN: "granted again", ZH: "同一個Candidate再來問，是否仍然同意"}, true, granted)
+	s.expectVote(ruleDisrupt, 3, 2, newer, true)
+
+	// Only s.disrupts decides. It is also true with LeaseRead, and right after a start, when no leader is known yet.
+	// It is false for a leadership transfer, and if neither option is set.
+	s = start(t, 3, servers.InTerm(2), func(c *paper.Config, _ *paper.Stored) { c.LeaseRead = true })
+	s.expectVote(ruleDisrupt, 3, 2, newer, false)
+	s.expectVote(ruleDisrupt, 3, 2, transfer, true)
+
+	s = start(t, 3)
+	s.Receive(2, 2, &paper.AppendEntries{})
+	s.expectVote(ruleDisrupt, 3, 2, newer, true)
 }

@@ -19,7 +19,19 @@ func TestReplication(t *testing.T) {
 
 	// Random runs may miss a bug that loses data or breaks a central rule, so also test for those directly.
 	TestAMajorityCommits(t)
+	TestTheLeaderCountsOnlyWhatItHasSaved(t)
 	TestFigure8(t)
+	TestThePreviousEntryMustMatch(t)
 	TestOnlyAConflictTruncatesTheLog(t)
 	TestAFollowerCommitsOnlyWhatTheRequestCovers(t)
+	TestCommittedEntriesStay(t)
+
+	// This case involves two tasks. Server 2 has saved entry 1, and that copy still counts while the leader is probing
+	// because server 2 has refused a later request.
+	s := leader(t, 5)
+	s.Write()
+	s.Acknowledge(2, 1, 1)
+	s.refuse(2, 2, 0)
+	s.Acknowledge(3, 1, 1)
+	s.expectCommit(ruleMajority, 1)
 }

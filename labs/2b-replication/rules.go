@@ -42,20 +42,20 @@ var (
 		ZH: "確認的範圍：MatchIndex等於PrevLogIndex加上請求中的條目數；再往後的條目可能是舊Leader留下的，不能確認（Raft論文§5.3）",
 	})
 	ruleFollow = explain.Rule(lang.Text{
-		EN: "commit at a follower: commitIndex advances to LeaderCommit, but not past the end of the request (Raft Figure 2, AppendEntries 5)",
-		ZH: "Follower的提交索引：commitIndex前進到LeaderCommit，但不能超過這個請求核對到的索引，也不能倒退（Raft論文圖2，AppendEntries 5）",
+		EN: "commit at a follower: commitIndex advances to LeaderCommit, but not past the end of the request, never backward, and only if the request succeeds (Raft Figure 2, AppendEntries 5)",
+		ZH: "Follower的提交索引：commitIndex前進到LeaderCommit，但不能超過這個請求核對到的索引，也不能倒退；請求沒有被接受時保持不變（Raft論文圖2，AppendEntries 5）",
 	})
 	ruleHeard = explain.Rule(lang.Text{
-		EN: "hearing from the leader: call followLeader for every request, even one that is refused (Raft Figure 2, Followers 2)",
-		ZH: "Leader還活著：每收到一個請求都要呼叫followLeader，即使要拒絕它（Raft論文圖2，Followers 2）",
+		EN: "hearing from the leader: call followLeader for every request, even one that is refused or dropped (Raft Figure 2, Followers 2)",
+		ZH: "Leader還活著：每收到一個請求都要呼叫followLeader，即使要拒絕或丟棄它（Raft論文圖2，Followers 2）",
 	})
 	ruleCommitted = explain.Rule(lang.Text{
-		EN: "committed entries: entries covered by the snapshot count as present, and a request that would remove a committed entry is dropped (task 2B.2; Raft §7; book §2.4)",
-		ZH: "已提交的條目：已被快照代替的條目當作已經有了；請求與已提交的條目衝突時，直接丟棄，不作回應（任務2B.2；Raft論文§7；書中§2.4）",
+		EN: "committed entries: entries below s.log.snapshot.Index count as present, and a request that would remove a committed entry is dropped (task 2B.2; Raft §7; book §2.4)",
+		ZH: "已提交的條目：索引小於s.log.snapshot.Index的條目當作已經有了；請求與已提交的條目衝突時，直接丟棄，不作回應（任務2B.2；Raft論文§7；書中§2.4）",
 	})
 	ruleProbe = explain.Rule(lang.Text{
-		EN: "probe: after a refusal, the leader sets probing and then immediately asks again, without entries (task 2B.3; Raft Figure 2, Leaders 3)",
-		ZH: "探測：被拒絕後，Leader先把probing設為true，再立即發一個不帶條目的請求（任務2B.3；Raft論文圖2，Leaders 3）",
+		EN: "probe: after a refusal, the leader sets probing and then immediately asks again, without entries; matchIndex does not change (task 2B.3; Raft Figure 2, Leaders 3)",
+		ZH: "探測：被拒絕後，Leader先把probing設為true，再立即發一個不帶條目的請求；matchIndex不變（任務2B.3；Raft論文圖2，Leaders 3）",
 	})
 	ruleSkip = explain.Rule(lang.Text{
 		EN: "skip a term: continue after the leader's last entry in ConflictTerm; if there is no such entry or the term is 0, continue at ConflictIndex (end of Raft §5.3)",

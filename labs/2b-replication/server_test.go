@@ -22,9 +22,25 @@ var labelReply = lang.Text{EN: "reply", ZH: "回應"}
 // start returns a follower in a cluster of n servers. Its log has one entry for each of the given terms.
 func start(t testing.TB, n int, terms ...uint64) *server {
 	t.Helper()
-	rules := map[string]string{"P1": ruleFollow, "P4": ruleCut, "P7": ruleMatched}
-	s := &server{servers.Start(t, rules, n, servers.WithLog(terms...))}
+	return restart(t, n, 0, 0, terms...)
+}
+
+// restart is like start, but the entries up to index commit are committed, and a snapshot has replaced those up to
+// index snapshot.
+func restart(t testing.TB, n int, snapshot, commit uint64, terms ...uint64) *server {
+	t.Helper()
+	compact := func(_ *paper.Config, disk *paper.Stored) {
+		for _, e := range disk.Entries[:snapshot] {
+			disk.Snapshot = paper.Snapshot{Index: e.Index, Term: e.Term}
+		}
+		disk.Entries, disk.Applied = disk.Entries[snapshot:], commit
+	}
+	rules := map[string]string{"P1": ruleFollow, "P4": ruleCommitted, "P7": ruleMatched}
+	s := &server{servers.Start(t, rules, n, servers.WithLog(terms...), compact)}
 	s.Tell(lang.Text{EN: "the terms of its log are %v", ZH: "它的日誌中，各條目的任期是%v"}, terms)
+	if commit > 0 {
+		s.Tell("commitIndex = %d, s.log.snapshot.Index = %d", commit, snapshot)
+	}
 	return s
 }
 
@@ -64,7 +80,7 @@ func (s *server) expectCommit(rule string, want int) {
 func after(index, term uint64, terms ...uint64) *paper.AppendEntries {
 	a := &paper.AppendEntries{PrevLogIndex: index, PrevLogTerm: term}
 	for i, term := range terms {
-		a.Entries = append(a.Entries, paper.Entry{Index: index + 1 + uint64(i), Term: term})
+		a.Entries = append(a.Entries, paper.Entry{Index: index + 1 + uint64(i), Term: term, Command: []byte("y")})
 	}
 	return a
 }

@@ -19,17 +19,22 @@ var expect = explain.Expect
 
 // These labels say which value a failed call to expect was checking.
 var (
+	labelEntriesToApply  = lang.Text{EN: "entries to be applied", ZH: "等待套用的條目"}
+	labelEntriesToSave   = lang.Text{EN: "entries to be saved", ZH: "要落盤的條目"}
+	labelHandedOut       = lang.Text{EN: "entries that Take handed out earlier", ZH: "Take之前交出的條目"}
+	labelSnapshotTo      = lang.Text{EN: "InstallSnapshot to", ZH: "InstallSnapshot的接收方"}
 	labelSnapshotToApply = lang.Text{EN: "snapshot for the state machine", ZH: "交給狀態機的快照"}
 	labelSnapshotToSave  = lang.Text{EN: "snapshot to be saved", ZH: "要落盤的快照"}
 )
 
 // start returns a follower whose log begins with entries from term 1 and continues with entries from term 2.
 // The arguments ones and twos say how many there are of each. The log is committed and applied up to applied.
-func start(t testing.TB, ones, twos int, applied uint64) *server {
+func start(t testing.TB, ones, twos int, applied uint64, options ...servers.Option) *server {
 	t.Helper()
 	terms := append(slices.Repeat([]uint64{1}, ones), slices.Repeat([]uint64{2}, twos)...)
 	withApplied := func(_ *paper.Config, disk *paper.Stored) { disk.Applied = applied }
-	s := &server{servers.Start(t, nil, 3, servers.WithLog(terms...), withApplied)}
+	options = append([]servers.Option{servers.WithLog(terms...), withApplied}, options...)
+	s := &server{servers.Start(t, nil, 3, options...)}
 	s.Tell(lang.Text{
 		EN: "the entries up to %d are of term 1, later ones of term 2; committed and applied up to %d",
 		ZH: "前%d個條目屬於任期1，其餘屬於任期2；已經提交並套用到索引%d",
@@ -38,9 +43,9 @@ func start(t testing.TB, ones, twos int, applied uint64) *server {
 }
 
 // leader returns the leader of term 3. It has applied the entries up to 50 and saved its empty entry, 51.
-func leader(t testing.TB) *server {
+func leader(t testing.TB, options ...servers.Option) *server {
 	t.Helper()
-	s := start(t, 20, 30, 50)
+	s := start(t, 20, 30, 50, options...)
 	s.Lead()
 	s.Output()
 	return s
@@ -109,9 +114,11 @@ func (s *server) refuse(prev, last uint64) {
 }
 
 // confirm has server 2 reply to a snapshot that was sent in the given round.
+// The snapshot of round 1 was sent at tick 15, that of round 2 at tick 16, and so on.
 func (s *server) confirm(match, round uint64) {
 	s.T.Helper()
-	s.Receive(2, s.Status().Term, &paper.InstallSnapshotReply{MatchIndex: match, Stamp: paper.Stamp{Round: round}})
+	stamp := paper.Stamp{Round: round, SentAt: servers.Timeout + int64(round)}
+	s.Receive(2, s.Status().Term, &paper.InstallSnapshotReply{MatchIndex: match, Stamp: stamp})
 }
 
 // progress returns the leader's nextIndex and matchIndex for server 2.

@@ -3,10 +3,12 @@ package extensions
 import (
 	"testing"
 
+	"insideetcd/ch02-raft/paper"
 	"insideetcd/ch02-raft/sim"
 	"insideetcd/ch02-raft/sim/paperengine"
 	"insideetcd/labs/internal/clusters"
 	"insideetcd/labs/internal/seeds"
+	"insideetcd/labs/internal/servers"
 )
 
 // TestExtensions is the lab's checkpoint. It runs whole clusters in virtual time, with PreVote, reads,
@@ -23,4 +25,26 @@ func TestExtensions(t *testing.T) {
 	TestAPreVoteNeedsNoLeaderAndAnUpToDateLog(t)
 	TestAReadNeedsALaterRound(t)
 	TestAReadUsesTheCommitIndexAtItsStart(t)
+	TestALeaseReadNeedsNoRound(t)
+	TestATransferTargetCatchesUpFirst(t)
+
+	// The remaining cases each involve the functions of several tasks.
+	//
+	// A pre-candidate answers a pre-vote and obeys TimeoutNow just as a follower does.
+	s := start(t, 3, withPreVote)
+	s.Ticks(servers.Timeout)
+	expect(s, ruleGrant, labelReply, "granted", s.preVote(2, 2, 2).Body)
+	s.Receive(2, 2, &paper.TimeoutNow{})
+	s.expectElection(ruleAtOnce, "last 2/t2 transfer")
+
+	// Three of four servers are a majority. Read 7 needs round 2, and read 8 needs round 3. The leader has moved on to
+	// round 4 by the time that server 2 replies to round 3 and server 3 to round 2.
+	s = leader(t, 4)
+	s.read(7)
+	s.read(8)
+	s.Ticks(2 * s.HeartbeatTicks)
+	s.Acknowledge(2, 3, 3)
+	expect(s, ruleRound, labelAnswered, "[]", s.answered())
+	s.Acknowledge(3, 3, 2)
+	expect(s, ruleRound, labelAnswered, "[read 7 at index 3]", s.answered())
 }

@@ -19,8 +19,11 @@ var expect = explain.Expect
 // These labels say which value a failed call to expect was checking.
 var (
 	labelAnswered     = lang.Text{EN: "answered", ZH: "得到結果的讀請求"}
+	labelHeartbeatsTo = lang.Text{EN: "heartbeats to", ZH: "心跳的接收方"}
+	labelReadReplyTo  = lang.Text{EN: "ReadIndexReply to", ZH: "ReadIndexReply的接收方"}
 	labelReply        = lang.Text{EN: "reply", ZH: "回應"}
 	labelRole         = lang.Text{EN: "role", ZH: "角色"}
+	labelTicksLeft    = lang.Text{EN: "ticks until the election timeout", ZH: "距離選舉逾時的tick數"}
 	labelTimeoutNowTo = lang.Text{EN: "TimeoutNow to", ZH: "TimeoutNow的接收方"}
 )
 
@@ -52,6 +55,15 @@ func leader(t testing.TB, n int, options ...servers.Option) *server {
 func (s *server) sentTo(kind paper.Kind) []uint64 {
 	messages, _ := servers.Sent(s.Output(), kind)
 	return servers.Receivers(messages)
+}
+
+// expectElection checks that the server has just asked for real votes in term 3, with the given request.
+func (s *server) expectElection(rule, request string) {
+	s.T.Helper()
+	asked, _ := servers.Sent(s.Output(), paper.KindRequestVote)
+	expect(s, rule, lang.Text{EN: "RequestVote to", ZH: "RequestVote的接收方"}, s.Servers[1:], servers.Receivers(asked))
+	expect(s, rule, lang.Text{EN: "request", ZH: "請求"}, request, asked[0].Body)
+	expect(s, rule, lang.Text{EN: "term of the request", ZH: "請求的任期"}, 3, asked[0].Term)
 }
 
 // preVote delivers a PreVote from server 3 and returns the reply. The arguments are the term of server 3, and

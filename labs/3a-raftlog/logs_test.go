@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"insideetcd/ch02-raft/sim"
+	pb "insideetcd/ch03-etcdraft/raftpb"
 	"insideetcd/ch03-etcdraft/sim/raftengine"
 	"insideetcd/labs/internal/clusters"
 	"insideetcd/labs/internal/seeds"
@@ -24,7 +25,10 @@ func TestLogs(t *testing.T) {
 
 	// Random runs may miss a bug that loses data or breaks a central rule, so also test for those directly.
 	TestAVoteGoesToAnUpToDateLog(t)
+	checkVotes(t, pb.MsgVote, pb.MsgVoteResp, inUnstable)
+	TestEntriesAreWrittenOnce(t)
 	TestALateAppendTruncatesNothing(t)
+	TestAConflictReplacesTheTail(t)
 	TestAReadyIsNotChangedLater(t)
 	TestTheWriteOfAReplacedEntryDoesNotCount(t)
 }

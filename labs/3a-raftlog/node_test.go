@@ -107,15 +107,12 @@ func (n *node) takeReady() (rd raft.Ready) {
 	return rd
 }
 
-// finishWrite saves the Ready's state and entries, and then calls Advance.
+// finishWrite saves the Ready's snapshot, state and entries, and then calls Advance.
 func (n *node) finishWrite(rd raft.Ready) {
 	n.T.Helper()
 	what := lang.Text{EN: "is told that %s are written", ZH: "上層程式保存了%s，並呼叫Advance"}
 	n.run(explain.Sprintf(what, show(rd.Entries)), func() {
-		if !raft.IsEmptyHardState(rd.HardState) {
-			require.NoError(n.T, n.disk.SetHardState(rd.HardState))
-		}
-		require.NoError(n.T, n.disk.Append(rd.Entries))
+		require.NoError(n.T, n.disk.Save(rd))
 		n.Advance(rd)
 	})
 }
@@ -140,11 +137,11 @@ func (n *node) stored() []pb.Entry {
 	return list
 }
 
-// answer saves the next Ready and returns its first message of the given type. The test fails if there is none.
+// answer saves the next Ready and returns its last message of the given type. The test fails if there is none.
 func (n *node) answer(kind pb.MessageType) (found pb.Message) {
 	n.T.Helper()
 	rd := n.writeReady()
-	for _, m := range rd.Messages {
+	for _, m := range slices.Backward(rd.Messages) {
 		if m.Type == kind {
 			n.Tell(lang.Text{EN: "it answers: %s", ZH: "發出回應%s"}, raft.DescribeMessage(m))
 			return m
@@ -165,12 +162,17 @@ var (
 	labelRefused       = lang.Text{EN: "refused", ZH: "是否拒絕"}
 )
 
-// refuses sends a MsgApp whose preceding entry has index prev and term prevTerm. It expects the node to refuse
-// the message, and returns the refusal.
+// refuses sends a MsgApp from node 3 whose preceding entry has index prev and term prevTerm. The message also has a
+// new entry and a commit index. The node must refuse it and keep its log, and refuses returns the response.
 func (n *node) refuses(prev, prevTerm uint64) pb.Message {
 	n.T.Helper()
-	n.receiveAppend(3, 99, prev, prevTerm)
+	last := n.LogStatus().Last
+	n.receive(pb.Message{
+		Type: pb.MsgApp, From: 3, Term: 99,
+		Index: prev, LogTerm: prevTerm, Entries: entries(prev+1, 98), Commit: prev + 1,
+	})
 	m := n.answer(pb.MsgAppResp)
 	expect(n, ruleRefuse, labelRefused, true, m.Reject)
+	expect(n, ruleRefuse, lang.Text{EN: "last index of the log", ZH: "日誌的最後一個索引"}, last, n.LogStatus().Last)
 	return m
 }

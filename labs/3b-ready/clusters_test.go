@@ -26,4 +26,6 @@ func TestClusters(t *testing.T) {
 	TestOnlyStoredEntriesAreAppliedEarly(t)
 	TestTheWindowSlides(t)
 	TestAChangeWaitsUntilTheLastOneIsApplied(t)
+	TestTwoChangesInOneProposal(t)
+	TestAnImpossibleChangeIsRefused(t)
 }

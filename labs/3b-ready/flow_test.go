@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/ch03-etcdraft/raft"
+	pb "insideetcd/ch03-etcdraft/raftpb"
 	"insideetcd/ch03-etcdraft/tracker"
 	"insideetcd/labs/internal/explain"
 
@@ -24,9 +26,10 @@ func TestWhenAMemberIsPaused(t *testing.T) {
 	}{
 		{state: tracker.StateProbe},
 		{state: tracker.StateProbe, probeSent: true, paused: true},
-		{state: tracker.StateReplicate, bytes: []uint64{10}},
+		{state: tracker.StateReplicate, bytes: []uint64{99}},
 		{state: tracker.StateReplicate, bytes: []uint64{10, 10}, paused: true},
 		{state: tracker.StateReplicate, bytes: []uint64{100}, paused: true},
+		{state: tracker.StateReplicate, bytes: []uint64{150}, paused: true},
 		{state: tracker.StateSnapshot, paused: true},
 	} {
 		s := explain.Begin(t)
@@ -72,35 +75,48 @@ func TestOneProbeAtATime(t *testing.T) {
 // The window holds three messages of two entries each. A message leaves the window only when its last entry is
 // acknowledged, and the leader then sends another one. While the window is full, only an empty MsgApp is sent.
 //
-// The leader's log ends at 15, and each entry has 10 bytes. The call acknowledge(node, index) returns what the
-// leader then sends. In expectSent, each inner list holds the entries of one MsgApp to node 2.
+// The leader's log ends at 15, and each entry has 10 bytes, except that the last one is empty. The call
+// acknowledge(node, index) returns what the leader then sends. In expectSent, each inner list holds the entries of
+// one MsgApp to node 2.
 func TestTheWindowSlides(t *testing.T) {
 	n := probing(t, 15, 3)
 	n.expectSent(ruleWindow, "[[4 5] [6 7] [8 9]]", n.acknowledge(2, 3))
-	expect(n, ruleWindow, lang.Text{EN: "bytes in the window", ZH: "在途訊息的總位元組數"},
-		60, n.Status().Progress[2].Inflights.Bytes())
 	n.expectSent(ruleWindow, "[]", n.acknowledge(2, 4))
 	n.expectSent(ruleWindow, "[[]]", n.answerHeartbeat())
 	n.expectSent(ruleWindow, "[[10 11] [12 13]]", n.acknowledge(2, 7))
-	n.expectSent(ruleWindow, "[[14 15]]", n.acknowledge(2, 13))
+	n.expectSent(ruleWindow, "[[14 15]]", n.acknowledge(2, 11))
+	what := lang.Text{EN: "bytes in the window (entry 15 has no data)", ZH: "在途訊息的總位元組數（條目15沒有資料）"}
+	expect(n, ruleWindow, what, 30, n.Status().Progress[2].Inflights.Bytes())
+
+	// A learner has a window too, and a window can reach its limit of bytes before its limit of messages.
+	n = probing(t, 15, 3, func(c *raft.Config) { c.MaxInflightBytes = 40 })
+	n.ApplyConfChange(pb.ConfChange{Type: pb.ConfChangeAddLearnerNode, NodeID: 2})
+	n.Tell(lang.Text{
+		EN: "node 2 becomes a learner; its window is also limited to 40 bytes",
+		ZH: "節點2變成Learner；它的視窗還有40位元組的上限",
+	})
+	n.expectSent(ruleWindow, "[[4 5] [6 7]]", n.acknowledge(2, 3))
 }
 
-// The leader's log ends at 9. After node 2 has acknowledged entry 3, the entries 4 to 9 fill its window. When node 3
-// makes entry 9 committed, node 2 is sent nothing ("[]"). Once its window has room, it gets the commit index in a
-// MsgApp without entries ("[[]]").
+// The leader's log ends at 8. After node 2 has acknowledged entry 3, the entries 4 to 8 fill its window, even though
+// entry 8 has no data. When node 3 makes entry 8 committed, node 2 is sent nothing ("[]") for as long as its window
+// is full. Once there is room, it gets the commit index in a MsgApp without entries ("[[]]").
 func TestAPausedMemberGetsTheCommitIndexLater(t *testing.T) {
-	n := probing(t, 9, 3)
-	n.acknowledge(2, 3)
+	n := probing(t, 8, 3)
+	n.Tell(lang.Text{EN: "entry 8 has no data", ZH: "條目8沒有資料"})
+	n.expectSent(ruleWindow, "[[4 5] [6 7] [8]]", n.acknowledge(2, 3))
 
-	n.expectSent(ruleWindow, "[]", n.acknowledge(3, 9))
-	n.Tell(lang.Text{EN: "9 is committed while the window of node 2 is full", ZH: "條目9提交時，節點2的視窗是滿的"})
-	n.expectSent(ruleCommit, "[[]]", n.acknowledge(2, 9))
+	n.expectSent(ruleWindow, "[]", n.acknowledge(3, 8))
+	n.Tell(lang.Text{EN: "8 is committed while the window of node 2 is full", ZH: "條目8提交時，節點2的視窗是滿的"})
+	n.expectSent(ruleStop, "[]", n.acknowledge(2, 4))
+	n.expectSent(ruleCommit, "[[]]", n.acknowledge(2, 8))
+	n.expectSent(ruleStop, "[]", n.acknowledge(2, 8)) // Nothing is left to send.
 	expect(n, ruleWindow, lang.Text{EN: "messages in the window", ZH: "在途訊息的數量"},
 		0, n.Status().Progress[2].Inflights.Count())
 }
 
 // Node 2 acknowledges entry 3, but entry 4 has been compacted and there is no snapshot to send instead. The leader
-// must send nothing, and must not keep trying forever.
+// must send nothing, and must not keep trying. Once there is a snapshot, it sends that snapshot only once.
 func TestSendingStopsIfNothingCanBeSent(t *testing.T) {
 	n := probing(t, 9, 3)
 	n.acknowledge(3, 9)
@@ -114,4 +130,11 @@ func TestSendingStopsIfNothingCanBeSent(t *testing.T) {
 		ZH: "日誌已經壓縮到條目8，快照還沒有準備好",
 	})
 	n.expectSent(ruleStop, "[]", n.acknowledge(2, 3))
+	labelAttempts := lang.Text{EN: "attempts to send a snapshot so far", ZH: "嘗試發送快照的總次數"}
+	expect(n, ruleStop, labelAttempts, 1, n.disk.snapshotRequests)
+
+	n.disk.snapshot = snapshot(8, 1, 2, 3)
+	n.Tell(lang.Text{EN: "the snapshot becomes available", ZH: "快照準備好了"})
+	n.acknowledge(2, 3)
+	expect(n, ruleStop, labelAttempts, 2, n.disk.snapshotRequests)
 }

@@ -98,7 +98,9 @@ func (p *planner) plan(rd raft.Ready) raft.Plan {
 type disk struct {
 	*raft.MemoryStorage
 	*explain.Story
-	reads int
+	reads            int
+	snapshot         pb.Snapshot // the snapshot to send, which is empty until a test sets it
+	snapshotRequests int
 }
 
 // FirstIndex counts the node's attempts to send entries, since each attempt calls it.
@@ -111,9 +113,13 @@ func (d *disk) FirstIndex() (uint64, error) {
 	return d.MemoryStorage.FirstIndex()
 }
 
-// Snapshot always reports that no snapshot is available yet.
-func (*disk) Snapshot() (pb.Snapshot, error) {
-	return pb.Snapshot{}, raft.ErrSnapshotTemporarilyUnavailable
+// Snapshot counts the node's attempts to send a snapshot. It returns an error if none is available yet.
+func (d *disk) Snapshot() (pb.Snapshot, error) {
+	d.snapshotRequests++
+	if raft.IsEmptySnap(d.snapshot) {
+		return pb.Snapshot{}, raft.ErrSnapshotTemporarilyUnavailable
+	}
+	return d.snapshot, nil
 }
 
 // node is node 1, the leader of term 2. The test itself plays the other nodes.
@@ -207,9 +213,10 @@ func (n *node) answerHeartbeat() (sent [][]uint64) {
 
 // probing returns the leader of three nodes, with a log up to last. It has sent node 2 a probe with the
 // entries 2 and 3.
-func probing(t testing.TB, last uint64, window int) *node {
+func probing(t testing.TB, last uint64, window int, change ...func(*raft.Config)) *node {
 	t.Helper()
-	n := elect(t, []uint64{1, 2, 3}, last, func(c *raft.Config) { c.MaxInflightMsgs = window })
+	change = append(change, func(c *raft.Config) { c.MaxInflightMsgs = window })
+	n := elect(t, []uint64{1, 2, 3}, last, change...)
 	n.Tell(lang.Text{
 		EN: "a message holds 2 entries of 10 bytes, and the window %d messages",
 		ZH: "每個條目有10位元組資料，每個訊息最多帶2個條目，視窗是%d個訊息",

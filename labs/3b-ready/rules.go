@@ -14,7 +14,7 @@ var (
 		ZH: "寫入順序：有快照就先寫快照，再在同一次呼叫中寫入HardState和Entries；否則中途當機，提交索引就可能超出日誌末尾（任務3B.1）",
 	})
 	ruleDiskFirst = explain.Rule(lang.Text{
-		EN: "disk first: the Ready is added to storage only after it has been written to disk (task 3B.1)",
+		EN: "disk first: the whole Ready is added to storage only after it has been written to disk (task 3B.1)",
 		ZH: "先寫磁碟：這些內容全部落盤之後，再把整個Ready存入storage（任務3B.1）",
 	})
 	ruleError = explain.Rule(lang.Text{
@@ -22,8 +22,8 @@ var (
 		ZH: "保存失敗：任何一步出錯，都立即傳回這個錯誤，不再執行後面的步驟（任務3B.1）",
 	})
 	ruleTerm = explain.Rule(lang.Text{
-		EN: "new term or vote: nothing is sent or applied until it has been saved; an empty HardState means that nothing changed, and a new Commit on its own delays nothing (task 3B.2; Raft Figure 2, State)",
-		ZH: "任期或投票變了：所有訊息和已提交的條目都要等落盤；HardState為空，或者只有Commit變了，都不屬於這種情況（任務3B.2；Raft論文圖2，State）",
+		EN: "new term or vote: nothing is sent or applied until it has been saved; each HardState is compared with the last non-empty one, an empty HardState means that nothing changed, and a new Commit on its own delays nothing (task 3B.2; Raft Figure 2, State)",
+		ZH: "任期或投票變了：所有訊息和已提交的條目都要等落盤；比較的對象是上一個不為空的HardState；HardState為空，或者只有Commit變了，都不屬於這種情況（任務3B.2；Raft論文圖2，State）",
 	})
 	rulePromise = explain.Rule(lang.Text{
 		EN: "promises wait: on a node that is not the leader, all messages wait for the save if any of them is a promise, and otherwise none do; the unused field stays nil (task 3B.2; Planner, invariants P2 and P3)",
@@ -34,8 +34,8 @@ var (
 		ZH: "Leader的訊息馬上發：是不是Leader，要看最近一個不為nil的SoftState，這個Ready帶來的也算（任務3B.2；Raft博士論文§10.2.1）",
 	})
 	ruleApply = explain.Rule(lang.Text{
-		EN: "apply what is stored: committed entries at or after the first index in Entries wait for the save, and if there is a snapshot, all of them wait (task 3B.2; Planner, invariant P1)",
-		ZH: "先落盤再套用：已提交的條目中，索引不小於Entries[0].Index的要等落盤；如果Ready帶有快照，就全部都要等（任務3B.2；Planner的不變量P1）",
+		EN: "apply what is stored: committed entries at or after the first index in Entries wait for the save, and if there is a snapshot, all of them wait; the others go in ApplyNow (task 3B.2; Planner, invariant P1)",
+		ZH: "先落盤再套用：已提交的條目中，索引不小於Entries[0].Index的要等落盤；如果Ready帶有快照，就全部都要等；不用等的放進ApplyNow（任務3B.2；Planner的不變量P1）",
 	})
 	ruleLastChange = explain.Rule(lang.Text{
 		EN: "last change: ConfChange is the index of the last configuration change in CommittedEntries, or 0 if there is none (task 3B.2)",
@@ -66,8 +66,8 @@ var (
 		ZH: "一次只做一個變更：套用到pendingConfIndex之後才能接受新的變更，光是提交了還不夠；接受之後，讓pendingConfIndex指向新的變更（任務3B.4）",
 	})
 	rulePending = explain.Rule(lang.Text{
-		EN: "pending change: pendingConfIndex is set only by an accepted change, to that change's index; normal entries are never refused (task 3B.4)",
-		ZH: "待套用的變更：只在接受變更時修改pendingConfIndex，改成這個變更的索引；普通條目一律不拒絕（任務3B.4）",
+		EN: "pending change: pendingConfIndex is set only by an accepted change, to that change's index; normal entries are never refused, and neither is a possible change once pendingConfIndex is applied (task 3B.4)",
+		ZH: "待套用的變更：只在接受變更時修改pendingConfIndex，改成這個變更的索引；普通條目一律不拒絕；套用到pendingConfIndex之後，合法的變更也不能拒絕（任務3B.4）",
 	})
 	ruleEmpty = explain.Rule(lang.Text{
 		EN: "refused change: it is turned into an EntryNormal with no data (task 3B.4)",
@@ -78,7 +78,7 @@ var (
 		ZH: "無法套用的變更：不管是EntryConfChange還是EntryConfChangeV2，只要decodeConfChange或nextConfig出錯就拒絕，因為沒有節點能套用它（任務3B.4）",
 	})
 	ruleDisabled = explain.Rule(lang.Text{
-		EN: "no validation: with disableConfChangeValidation, every change is accepted (task 3B.4)",
-		ZH: "關閉檢查：disableConfChangeValidation為true時，接受所有變更（任務3B.4）",
+		EN: "no validation: with disableConfChangeValidation, every change is accepted, and still becomes pendingConfIndex (task 3B.4)",
+		ZH: "關閉檢查：disableConfChangeValidation為true時，接受所有變更，並照常更新pendingConfIndex（任務3B.4）",
 	})
 )

@@ -25,8 +25,11 @@ type recorder struct {
 	failing int // the number of the call that fails, counting from 1, or 0 if none does
 }
 
+// newRecorder returns a recorder whose storage holds no entries, and a HardState with term 1.
 func newRecorder(t *testing.T, failing int) *recorder {
-	return &recorder{Story: explain.Begin(t), storage: raft.NewMemoryStorage(), failing: failing}
+	r := &recorder{Story: explain.Begin(t), storage: raft.NewMemoryStorage(), failing: failing}
+	require.NoError(t, r.storage.SetHardState(pb.HardState{Term: 1}))
+	return r
 }
 
 func (r *recorder) SaveSnapshot(s pb.Snapshot) error {
@@ -34,13 +37,13 @@ func (r *recorder) SaveSnapshot(s pb.Snapshot) error {
 }
 
 func (r *recorder) Save(st pb.HardState, list []pb.Entry) error {
-	return r.record(fmt.Sprintf("Save(Term %d Commit %d, %v)", st.Term, st.Commit, indexes(list)))
+	return r.record(fmt.Sprintf("Save(Term %d Vote %d Commit %d, %v)", st.Term, st.Vote, st.Commit, indexes(list)))
 }
 
 // record notes a call to the log, and checks that the in-memory storage has not been updated before it.
 func (r *recorder) record(call string) error {
-	what := lang.Text{EN: "last index of storage during %s", ZH: "執行%s時，storage的最後一個索引"}
-	expect(r, ruleDiskFirst, explain.Sprintf(what, call), 0, r.lastIndex())
+	what := lang.Text{EN: "storage during %s", ZH: "執行%s時，storage的內容"}
+	expect(r, ruleDiskFirst, explain.Sprintf(what, call), untouched, r.inStorage())
 
 	r.calls = append(r.calls, call)
 	if len(r.calls) == r.failing {
@@ -50,11 +53,16 @@ func (r *recorder) record(call string) error {
 	return nil
 }
 
-// lastIndex returns the last index of the in-memory storage.
-func (r *recorder) lastIndex() uint64 {
+// untouched is what inStorage returns as long as nothing has been saved in the storage.
+const untouched = "Term 1 Vote 0 Commit 0, LastIndex 0"
+
+// inStorage describes the contents of the in-memory storage.
+func (r *recorder) inStorage() string {
+	st, _, err := r.storage.InitialState()
+	require.NoError(r.T, err)
 	last, err := r.storage.LastIndex()
 	require.NoError(r.T, err)
-	return last
+	return fmt.Sprintf("Term %d Vote %d Commit %d, LastIndex %d", st.Term, st.Vote, st.Commit, last)
 }
 
 // saveReady calls SaveReady with the recorder as the log.
@@ -65,42 +73,58 @@ func (r *recorder) saveReady(rd raft.Ready) error {
 
 // withSnapshot is a Ready that has a snapshot, entries and a HardState to save.
 var withSnapshot = raft.Ready{
-	Snapshot:  snapshot(5),
-	Entries:   entries(6, 7),
-	HardState: pb.HardState{Term: 2, Commit: 6},
+	Snapshot:         snapshot(5),
+	Entries:          entries(6, 7),
+	CommittedEntries: entries(6, 6),
+	HardState:        pb.HardState{Term: 2, Vote: 3, Commit: 6},
 }
 
-// SaveReady saves a snapshot before the HardState and the entries, and also updates the in-memory storage. Each row
-// gives a Ready, the expected calls to the log, and the storage's last index afterward.
-//
-// The fixture withSnapshot has a snapshot up to 5, the entries 6 and 7, and a HardState. With the argument 0, the
-// recorder makes no call fail.
+// Each row of saves gives a Ready, the expected calls to the log, and the contents of the storage afterward.
+var saves = []struct {
+	rd      raft.Ready
+	calls   []string
+	storage string
+}{
+	{
+		raft.Ready{Entries: entries(1, 2)},
+		[]string{"Save(Term 0 Vote 0 Commit 0, [1 2])"}, "Term 1 Vote 0 Commit 0, LastIndex 2",
+	},
+	{
+		raft.Ready{HardState: pb.HardState{Term: 2, Vote: 3}},
+		[]string{"Save(Term 2 Vote 3 Commit 0, [])"}, "Term 2 Vote 3 Commit 0, LastIndex 0",
+	},
+	{
+		withSnapshot,
+		[]string{"SaveSnapshot(5)", "Save(Term 2 Vote 3 Commit 6, [6 7])"}, "Term 2 Vote 3 Commit 6, LastIndex 7",
+	},
+	{
+		raft.Ready{Snapshot: snapshot(5), HardState: pb.HardState{Term: 1, Commit: 5}},
+		[]string{"SaveSnapshot(5)", "Save(Term 1 Vote 0 Commit 5, [])"}, "Term 1 Vote 0 Commit 5, LastIndex 5",
+	},
+}
+
+// SaveReady saves a snapshot before the HardState and the entries, and also updates the in-memory storage. See saves
+// for the Readies. With the argument 0, the recorder makes no call fail.
 func TestAReadyIsSavedInOrder(t *testing.T) {
-	for _, row := range []struct {
-		rd    raft.Ready
-		calls string
-		last  uint64
-	}{
-		{raft.Ready{Entries: entries(1, 2)}, "[Save(Term 0 Commit 0, [1 2])]", 2},
-		{raft.Ready{HardState: pb.HardState{Term: 2}}, "[Save(Term 2 Commit 0, [])]", 0},
-		{withSnapshot, "[SaveSnapshot(5) Save(Term 2 Commit 6, [6 7])]", 7},
-	} {
+	for _, row := range saves {
 		r := newRecorder(t, 0)
 		expect(r, ruleError, lang.Text{EN: "error", ZH: "傳回的錯誤"}, nil, r.saveReady(row.rd))
 		expect(r, ruleOrder, lang.Text{EN: "calls to log", ZH: "對log的呼叫"}, row.calls, r.calls)
-		expect(r, ruleDiskFirst, lang.Text{EN: "last index of storage", ZH: "storage的最後一個索引"}, row.last, r.lastIndex())
+		expect(r, ruleDiskFirst, "storage", row.storage, r.inStorage())
 	}
 }
 
-// SaveReady returns the first error and writes nothing after it. The error comes from the log's first call, then
-// from its second call, and finally from the in-memory storage.
+// SaveReady returns the first error and writes nothing after it. The error comes from each call to the log in turn,
+// and finally from the in-memory storage.
 func TestAnErrorEndsTheSave(t *testing.T) {
-	for failing := 1; failing <= 2; failing++ {
-		r := newRecorder(t, failing)
-		expect(r, ruleError, lang.Text{EN: "the error is returned", ZH: "是否傳回了這個錯誤"},
-			true, errors.Is(r.saveReady(withSnapshot), errDisk))
-		expect(r, ruleError, lang.Text{EN: "number of calls to log", ZH: "呼叫log的次數"}, failing, len(r.calls))
-		expect(r, ruleError, lang.Text{EN: "last index of storage", ZH: "storage的最後一個索引"}, 0, r.lastIndex())
+	for _, row := range saves {
+		for failing := 1; failing <= len(row.calls); failing++ {
+			r := newRecorder(t, failing)
+			expect(r, ruleError, lang.Text{EN: "the error is returned", ZH: "是否傳回了這個錯誤"},
+				true, errors.Is(r.saveReady(row.rd), errDisk))
+			expect(r, ruleError, lang.Text{EN: "number of calls to log", ZH: "呼叫log的次數"}, failing, len(r.calls))
+			expect(r, ruleError, "storage", untouched, r.inStorage())
+		}
 	}
 
 	r, newer := newRecorder(t, 0), raft.NewMemoryStorage()

@@ -13,6 +13,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// labelConfig names the node's configuration in a failure message.
+var labelConfig = lang.Text{EN: "configuration", ZH: "組態"}
+
 // change applies a configuration change. For example, the text "v4 l5 r3" adds voter 4, adds learner 5 and
 // removes node 3. An empty text leaves the joint configuration.
 func (n *node) change(transition pb.ConfChangeTransition, text string) *pb.ConfState {
@@ -34,47 +37,83 @@ func TestChangesAreApplied(t *testing.T) {
 		{pb.ConfChangeTransitionAuto, "l4", "voters=(1 2 3) learners=(4)"},
 		{pb.ConfChangeTransitionAuto, "v4 r3", "voters=(1 2 4)&&(1 2 3) autoleave"},
 		{pb.ConfChangeTransitionAuto, "", "voters=(1 2 4)"},
-		{pb.ConfChangeTransitionJointExplicit, "r2", "voters=(1 4)&&(1 2 4)"},
-		{pb.ConfChangeTransitionAuto, "", "voters=(1 4)"},
+		{pb.ConfChangeTransitionAuto, "r2 l5", "voters=(1 4)&&(1 2 4) learners=(5) autoleave"},
+		{pb.ConfChangeTransitionAuto, "", "voters=(1 4) learners=(5)"},
+		{pb.ConfChangeTransitionJointImplicit, "v5", "voters=(1 4 5)&&(1 4) autoleave"},
+		{pb.ConfChangeTransitionAuto, "", "voters=(1 4 5)"},
+		{pb.ConfChangeTransitionJointExplicit, "v2 v3 r5", "voters=(1 2 3 4)&&(1 4 5)"},
+		{pb.ConfChangeTransitionAuto, "", "voters=(1 2 3 4)"},
+		{pb.ConfChangeTransitionJointExplicit, "", "voters=(1 2 3 4)&&(1 2 3 4)"},
 	} {
 		returned := n.change(c.transition, c.changes)
-		expect(n, ruleChange, lang.Text{EN: "configuration", ZH: "組態"}, c.want, n.Status().Config)
+		expect(n, ruleChange, labelConfig, c.want, n.Status().Config)
 		expect(n, ruleChange, lang.Text{EN: "returned ConfState", ZH: "傳回的ConfState"},
 			n.Status().Config.ConfState(), *returned)
 	}
 }
 
-// An empty list of changes asks to leave a joint configuration. That is impossible here, because adding the single
-// voter 4 does not enter one.
-func TestAnImpossibleChangePanics(t *testing.T) {
-	n := start(t, three)
-	// Make a valid change before deferring the recover. If the function has not been written yet, its panic
-	// then fails the test here instead of being caught.
-	n.change(pb.ConfChangeTransitionAuto, "v4")
+// panicLogger is a logger that panics with a loggedPanic, so that a test can tell where a panic came from.
+type panicLogger struct{ raft.Logger }
 
-	defer func() {
-		text := fmt.Sprint(recover())
-		n.Tell(lang.Text{EN: "it panics with: %s", ZH: "panic的內容：%s"}, text)
-		for _, part := range []string{"cannot apply", "there is no joint configuration to leave"} {
-			what := explain.Sprintf(lang.Text{EN: "the message contains %q", ZH: "內容是否包含%q"}, part)
-			expect(n, ruleImpossible, what, true, strings.Contains(text, part))
-		}
-	}()
-	n.change(pb.ConfChangeTransitionAuto, "")
+type loggedPanic string
+
+func (panicLogger) Panicf(format string, v ...any) { panic(loggedPanic(fmt.Sprintf(format, v...))) }
+
+// In each case, the first change is valid, and makes the second one impossible. An empty list of changes asks to
+// leave a joint configuration, which is entered by "v4 v5" but not by "v4".
+func TestAnImpossibleChangePanics(t *testing.T) {
+	for _, c := range []struct{ valid, impossible, err string }{
+		{"v4", "", "there is no joint configuration to leave"},
+		{"v4 v5", "v6", "a simple change must wait"},
+		{"v4 v5", "v6 v7", "the previous joint configuration has not ended"},
+	} {
+		t.Run(c.err, func(t *testing.T) {
+			n := start(t, three, func(c *raft.Config) { c.Logger = panicLogger{c.Logger} })
+			// Make the valid change before deferring the recover. If the function has not been written yet, its
+			// panic then fails the test here instead of being caught.
+			n.change(pb.ConfChangeTransitionAuto, c.valid)
+
+			defer func() {
+				found := recover()
+				text := fmt.Sprint(found)
+				n.Tell(lang.Text{EN: "it panics with: %s", ZH: "panic的內容：%s"}, text)
+				for _, part := range []string{"cannot apply", c.err} {
+					what := explain.Sprintf(lang.Text{EN: "the message contains %q", ZH: "內容是否包含%q"}, part)
+					expect(n, ruleImpossible, what, true, strings.Contains(text, part))
+				}
+				_, logged := found.(loggedPanic)
+				what := lang.Text{EN: "the panic comes from r.logger", ZH: "panic是否由r.logger引發"}
+				expect(n, ruleImpossible, what, true, logged)
+			}()
+			n.change(pb.ConfChangeTransitionAuto, c.impossible)
+		})
+	}
 }
 
-// A leader that removes itself steps down. A follower that is removed must not do the same, because it would forget
-// its leader. The change "r1" removes node 1, the node under test. As a follower, it follows node 2.
+// A leader steps down when it stops being a voter, whether it is removed ("r1"), becomes a learner ("l1"), or leaves
+// a joint configuration in which it is only an old voter (""). A follower or a candidate must not do the same. A
+// follower, for example, would forget its leader.
 func TestOnlyALeaderReactsToItsRemoval(t *testing.T) {
-	n := lead(t, three)
-	n.change(pb.ConfChangeTransitionAuto, "r1")
-	expect(n, ruleAdjust, lang.Text{EN: "role, with StepDownOnRemoval", ZH: "角色（已啟用StepDownOnRemoval）"},
-		raft.StateFollower, n.Status().RaftState)
+	labelRole := lang.Text{EN: "role, with StepDownOnRemoval", ZH: "角色（已啟用StepDownOnRemoval）"}
+	for _, c := range []struct {
+		members pb.ConfState
+		changes string
+	}{{three, "r1"}, {three, "l1"}, {outgoing, ""}} {
+		n := lead(t, c.members)
+		n.change(pb.ConfChangeTransitionAuto, c.changes)
+		expect(n, ruleAdjust, labelRole, raft.StateFollower, n.Status().RaftState)
+	}
 
-	n = start(t, three)
+	n := start(t, three)
 	n.follow()
 	n.change(pb.ConfChangeTransitionAuto, "r1")
 	expect(n, ruleAdjust, lang.Text{EN: "its leader", ZH: "它的Leader"}, 2, n.Status().Lead)
+
+	n = start(t, three)
+	n.Tell(lang.Text{EN: "it becomes a candidate", ZH: "它成為Candidate"})
+	require.NoError(t, n.Campaign())
+	n.change(pb.ConfChangeTransitionAuto, "r1")
+	expect(n, ruleAdjust, labelRole, raft.StateCandidate, n.Status().RaftState)
 }
 
 // leavesSent looks through the entries sent to node 2, and returns the indexes of those that leave a joint
@@ -104,7 +143,7 @@ func TestAutoLeaveIsProposedOnce(t *testing.T) {
 	n.apply()
 	expect(n, ruleLeave, lang.Text{EN: "indexes of the empty changes that it has sent", ZH: "已發出的空變更的索引"},
 		"[6]", n.leavesSent())
-	expect(n, ruleLeave, lang.Text{EN: "still joint", ZH: "是否仍處於聯合組態"}, true, n.Status().Config.Joint())
+	expect(n, ruleLeave, labelConfig, "voters=(1 4 5)&&(1 2 3) autoleave", n.Status().Config)
 
 	n.commit(5)
 	n.apply() // This finishes the Ready that wrote the change.
@@ -114,12 +153,13 @@ func TestAutoLeaveIsProposedOnce(t *testing.T) {
 }
 
 // A follower never appends the entry that leaves a joint configuration, but it does so after it becomes the
-// leader. A leader appends no such entry if its configuration is not joint, or does not have AutoLeave set.
+// leader, even if it is only an old voter. A leader appends no such entry if its configuration is not joint, or does
+// not have AutoLeave set.
 //
 // The log starts with 3 entries. A leader's empty entry is entry 4, and the entry that leaves the joint
 // configuration is entry 5.
 func TestOnlyALeaderProposesAutoLeave(t *testing.T) {
-	n := start(t, joint)
+	n := start(t, outgoing)
 	n.apply()
 	expect(n, ruleLeave, labelLastIndex, 3, n.lastIndex())
 

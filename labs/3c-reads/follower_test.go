@@ -7,43 +7,55 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/ch03-etcdraft/raft"
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// A follower forwards its own reads, b and c, to the leader. It drops read a, which arrives before it knows a
-// leader, and read d, which comes from another node.
+// A follower forwards its own reads, c and d, to the leader. It drops the reads a and b, which arrive before it knows
+// a leader, and e and f, which come from other nodes. It makes no difference whether it forwards proposals, or
+// whether it is a learner.
 func TestAFollowerAsksItsLeader(t *testing.T) {
-	n := start(t, three)
-	n.read("a")
-	n.follow()
-	n.read("b")
-	n.Tell(lang.Text{EN: "read c arrives with From 1, and read d with From 3", ZH: "讀請求c（From是1）和d（From是3）到達"})
-	n.receive(request(1, "c"))
-	n.receive(request(3, "d"))
+	learner := pb.ConfState{Voters: []uint64{2, 3}, Learners: []uint64{1}}
+	for _, members := range []pb.ConfState{three, learner} {
+		n := start(t, members, func(c *raft.Config) { c.DisableProposalForwarding = true })
+		n.Tell(lang.Text{EN: "it does not forward proposals", ZH: "它不轉發提案（disableProposalForwarding為true）"})
+		n.read("a")
+		n.readFrom(1, "b")
+		n.follow()
+		n.read("c")
+		n.readFrom(1, "d")
+		n.readFrom(2, "e")
+		n.readFrom(3, "f")
 
-	var forwarded []string
-	for _, m := range n.sent {
-		if m.Type == pb.MsgReadIndex && len(m.Entries) == 1 {
-			forwarded = append(forwarded, fmt.Sprintf("%s→%d", m.Entries[0].Data, m.To))
+		var forwarded []string
+		for _, m := range n.sent {
+			if m.Type == pb.MsgReadIndex && len(m.Entries) == 1 {
+				forwarded = append(forwarded, fmt.Sprintf("%s:%d→%d", m.Entries[0].Data, m.From, m.To))
+			}
 		}
+		what := lang.Text{EN: "forwarded reads, as ID:From→To", ZH: "轉發的讀請求（依次是標識、From和To）"}
+		expect(n, ruleForward, what, "[c:1→2 d:1→2]", forwarded)
+		// No read has been answered, because the leader has not replied.
+		n.expectAnswered(ruleForward)
 	}
-	expect(n, ruleForward, lang.Text{EN: "forwarded reads, as ID→node", ZH: "轉發的讀請求（標識→節點）"}, "[b→2 c→2]", forwarded)
-	// No read has been answered, because the leader has not replied.
-	n.expectAnswered(ruleForward)
 }
 
+// Several responses arrive before the next Ready. Each is reported with the leader's index, even if it repeats an
+// index or an ID, or if the index is beyond this node's log or below its applied index.
 func TestAFollowerReportsTheAnswers(t *testing.T) {
-	n := start(t, three)
+	n := start(t, three, func(c *raft.Config) { c.Applied = 2 })
+	n.Tell(lang.Text{EN: "it has applied the entries up to 2", ZH: "它已套用到索引2"})
 	n.follow()
-	n.Tell(lang.Text{
-		EN: "before the next Ready, the leader answers a with index 2 and b with index 9",
-		ZH: "下一個Ready之前，收到Leader的兩個回應：a的索引是2，b的索引是9",
-	})
-
-	m := pb.Message{Type: pb.MsgReadIndexResp, From: 2, To: 1, Term: 1, Index: 2, Entries: request(1, "a").Entries}
-	require.NoError(t, n.Step(m))
-	m.Index, m.Entries = 9, request(1, "b").Entries
-	require.NoError(t, n.Step(m))
+	for _, response := range []struct {
+		name  string
+		index uint64
+	}{{"a", 2}, {"b", 9}, {"c", 9}, {"a", 1}} {
+		n.Tell(lang.Text{EN: "the leader answers %s with index %d", ZH: "收到Leader的回應：%s的索引是%d"},
+			response.name, response.index)
+		m := request(2, response.name)
+		m.Type, m.Term, m.Index = pb.MsgReadIndexResp, 1, response.index
+		require.NoError(t, n.Step(m))
+	}
 	n.settle()
-	n.expectAnswered(ruleReport, "a@2", "b@9")
+	n.expectAnswered(ruleReport, "a@2", "b@9", "c@9", "a@1")
 }

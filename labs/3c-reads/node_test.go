@@ -24,6 +24,9 @@ var (
 	three = pb.ConfState{Voters: []uint64{1, 2, 3}}
 	five  = pb.ConfState{Voters: []uint64{1, 2, 3, 4, 5}, Learners: []uint64{6}}
 	joint = pb.ConfState{Voters: []uint64{1, 4, 5}, VotersOutgoing: []uint64{1, 2, 3}, AutoLeave: true}
+
+	// In this joint configuration, node 1 is only among the old voters.
+	outgoing = pb.ConfState{Voters: []uint64{2, 4, 5}, VotersOutgoing: []uint64{1, 2, 3}, AutoLeave: true}
 )
 
 // node is node 1, the node under test. The test plays the other nodes. Advance is called only when the test
@@ -34,7 +37,7 @@ type node struct {
 	disk      *raft.MemoryStorage
 	unapplied *raft.Ready  // the Ready that is waiting for Advance, if any
 	sent      []pb.Message // all messages to other nodes
-	answered  []string     // all answered reads: "a@3" is read a with index 3
+	answered  []string     // all answered reads: "a@3" is read a with index 3, and "a@3→2" was sent to node 2
 	rounds    []uint64     // the round of each heartbeat to node 2, or 0 if it had none
 }
 
@@ -100,7 +103,7 @@ func (n *node) settle() {
 func (n *node) record(m pb.Message) {
 	n.sent = append(n.sent, m)
 	if m.Type == pb.MsgReadIndexResp {
-		n.answered = append(n.answered, fmt.Sprintf("%s@%d", m.Entries[0].Data, m.Index))
+		n.answered = append(n.answered, fmt.Sprintf("%s@%d→%d", m.Entries[0].Data, m.Index, m.To))
 	} else if m.Type == pb.MsgHeartbeat && m.To == 2 {
 		var round [8]byte
 		copy(round[:], m.Context)
@@ -111,7 +114,7 @@ func (n *node) record(m pb.Message) {
 // receive delivers a message and collects the node's output.
 func (n *node) receive(m pb.Message) {
 	m.To = 1
-	require.NoError(n.T, n.Step(m))
+	expect(n, ruleNoError, lang.Text{EN: "error", ZH: "傳回的錯誤"}, nil, n.Step(m))
 	n.settle()
 }
 
@@ -176,6 +179,12 @@ func request(from uint64, name string) pb.Message {
 func (n *node) read(name string) {
 	n.Tell(lang.Text{EN: "read %s arrives", ZH: "讀請求%s到達"}, name)
 	n.receive(request(raft.None, name))
+}
+
+// readFrom delivers a read whose From field names the given node.
+func (n *node) readFrom(from uint64, name string) {
+	n.Tell(lang.Text{EN: "read %s arrives with From %d", ZH: "讀請求%s到達，From是%d"}, name, from)
+	n.receive(request(from, name))
 }
 
 // ack has each of the given nodes respond to the heartbeat of a round.
