@@ -1,93 +1,132 @@
 package traffic
 
 import (
+	"bytes"
+	"net/http"
+	"reflect"
+	"runtime"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/memnet"
 	pb "insideetcd/ch03-etcdraft/raftpb"
 	"insideetcd/ch04-rafthttp/rafthttp"
-	"insideetcd/labs/internal/explain"
-
-	"github.com/stretchr/testify/require"
 )
 
-// Task 4A.1: choosing a peer URL. Member a has several URLs for member b, but b listens at only one of them.
-// Member a dials once for each of its two streams, so two dials may fail at the same time.
+// Task 4A.1: choosing a peer URL. Member a has several URLs for member b, and none of them works.
 
 const (
 	refusing = "http://refusing:1" // A dial to this URL is refused immediately.
+	another  = "http://refusing:2" // So is a dial to this one.
 	cutOff   = "http://cutoff:1"   // A dial to this URL times out after a second.
 )
 
-// network returns a network in which member a cannot reach the URL cutOff.
-func network(t *testing.T) *memnet.Network {
-	n := memnet.New()
-	l, err := n.Host("cutoff").Listen("cutoff:1")
-	require.NoError(t, err)
-	t.Cleanup(func() { _ = l.Close() })
-	n.Cut("cutoff", hostOf(me))
-	return n
+// request starts a request to b's current URL. It is a snapshot, because a sends those independently of its streams.
+func (a *member) request() *rafthttp.SnapshotMessage {
+	a.Tell(lang.Text{EN: "a sends a request to %q", ZH: "a向%q發出一個請求"}, a.picked())
+	m := rafthttp.NewSnapshotMessage(pb.Message{To: uint64(other)}, http.NoBody, 0)
+	a.Tr.SendSnapshot(m)
+	synctest.Wait()
+	return m
 }
 
-// expectStreams gives member a the URLs for member b, waits for the given time, and checks that a has
-// established both of its streams.
-func expectStreams(t *testing.T, rule string, what explain.Words, after time.Duration, urls ...string) {
+// picked returns the URL that a uses for b. It waits until all goroutines are idle.
+func (a *member) picked() string {
+	synctest.Wait()
+	u := a.Tr.Peers()[other]
+	return u.String()
+}
+
+// withURLs calls f with a member whose URLs for b are the given ones. Its streams stay connected, so they do not dial.
+func withURLs(t *testing.T, urls []string, f func(a *member)) {
 	synctest.Test(t, func(t *testing.T) {
-		n := network(t)
-		a, b := start(t, n, me), start(t, n, other)
-		defer b.Stop()
-		defer a.Stop()
-
-		b.Tr.AddPeer(me, []string{urlOf(me)})
-		synctest.Wait()
-		a.Tr.AddPeer(other, urls)
+		a, b := startPair(t)
+		defer stopPair(a, b)
+		a.Tr.UpdatePeer(other, urls)
 		a.Tell(lang.Text{
-			EN: "b's URLs are %v, and only %s works. Both streams of a dial the first URL at the same time",
-			ZH: "b的URL是%v，其中只有%s能用。a的兩個stream同時連第一個URL",
-		}, urls, urlOf(other))
-
-		time.Sleep(after)
-		synctest.Wait()
-		streams := b.Tr.Channel(me, pb.MsgApp) + ", " + b.Tr.Channel(me, pb.MsgHeartbeat)
-		expect(a, rule, what, rafthttp.ChannelMsgApp+", "+rafthttp.ChannelMessage, streams)
+			EN: "b's URLs are %v; requests to the host cutoff fail after a second, and all others immediately",
+			ZH: "b的URL是%v；發往主機cutoff的請求一秒後失敗，其他請求立即失敗",
+		}, urls)
+		f(a)
 	})
 }
 
-// If a dial fails, member a tries the next URL of member b. In the first case, the first URL refuses the connection,
-// and both streams must be established within a second. In the second, the first URL works, and they must be
-// established immediately.
+var labelPicked = lang.Text{EN: "URL in use", ZH: "目前在用的URL"}
+
+// Each time that a request fails, member a tries the next URL of member b, and goes around the list again and again.
 func TestTheNextAddressIsTried(t *testing.T) {
-	// The list has three URLs so that skipping one for each of the two failed dials does not lead back to the first.
-	what := lang.Text{EN: "streams to a after a second", ZH: "一秒後，b發訊息給a所走的通道"}
-	expectStreams(t, ruleNext, what, time.Second, refusing, urlOf(other), urlOf(other))
-
-	what = lang.Text{EN: "streams to a right from the start", ZH: "剛開始時，b發訊息給a所走的通道"}
-	expectStreams(t, ruleNext, what, 0, urlOf(other))
+	urls := []string{refusing, another, "http://refusing:3"}
+	withURLs(t, urls, func(a *member) {
+		for i := 1; i <= 7; i++ {
+			a.request()
+			expect(a, ruleNext, labelPicked, urls[i%len(urls)], a.picked())
+		}
+	})
 }
 
-// Both streams dial the first URL and time out. The first failure moves member a on to the second URL, and the
-// second failure must not move it back. A failure must also be harmless if the list of URLs has become empty.
-//
-// A dial to the URL cutOff times out after a second, and urlOf(other) is b's working URL.
+// Two requests go to the URL cutOff, half a second apart. By the time that the second fails, member a has left that
+// URL and the next one behind. It may also have been given a new list, which is empty, has the URL in a later place,
+// or has a similar one.
 func TestAStaleFailureChangesNothing(t *testing.T) {
-	what := lang.Text{EN: "streams to a, half a second after both dials have failed", ZH: "兩次連線都失敗之後再過半秒，b發訊息給a所走的通道"}
-	expectStreams(t, ruleStale, what, 1500*time.Millisecond, cutOff, urlOf(other))
+	for _, update := range [][]string{
+		nil, // The list does not change.
+		{},
+		{refusing, another, cutOff},
+		{refusing, "http://cutoff:2", another},
+		{refusing, "https://cutoff:1", another},
+	} {
+		withURLs(t, []string{cutOff, refusing, another}, func(a *member) {
+			first := a.request()
+			time.Sleep(time.Second / 2)
+			second := a.request()
+			<-first.Done()
+			if update != nil {
+				a.Tr.UpdatePeer(other, update)
+				a.Tell(lang.Text{EN: "b's URLs become %v", ZH: "b的URL變為%v"}, update)
+			}
+			a.request()
 
-	synctest.Test(t, func(t *testing.T) {
-		a := start(t, network(t), me)
-		defer a.Stop()
-
-		a.Tr.AddPeer(other, []string{cutOff})
-		synctest.Wait()
-		a.Tell(lang.Text{
-			EN: "while a dials b, the list of b's URLs becomes empty; then the dial fails",
-			ZH: "a正在連b時，b的URL列表被清空了，隨後這次連線失敗",
+			want := a.picked()
+			<-second.Done()
+			a.Tell(lang.Text{EN: "only now does the second request fail", ZH: "這時，第二個請求才失敗"})
+			expect(a, ruleStale, labelPicked, want, a.picked())
 		})
-		a.Tr.UpdatePeer(other, nil)
-		time.Sleep(2 * time.Second)
-		expect(a, ruleStale, lang.Text{EN: "b is reachable", ZH: "是否連上了b"}, false, !a.Tr.ActiveSince(other).IsZero())
+	}
+
+	// A failure can also become stale while its report waits for the lock. The test plays the goroutine that holds
+	// the lock, and uses reflection to reach the picker's fields.
+	withURLs(t, []string{cutOff, refusing, another}, func(a *member) {
+		peer := reflect.ValueOf(a.Tr).Elem().FieldByName("peers").MapIndex(reflect.ValueOf(other))
+		picker := peer.Elem().FieldByName("picker").Elem()
+		mu := (*sync.Mutex)(picker.FieldByName("mu").Addr().UnsafePointer())
+		picked := (*int)(picker.FieldByName("picked").Addr().UnsafePointer())
+
+		request := a.request()
+		mu.Lock()
+		time.Sleep(time.Second)
+		waitForMutex(request)
+		*picked++
+		mu.Unlock()
+		a.Tell(lang.Text{
+			EN: "the request fails while another goroutine holds p.mu and switches to the second URL",
+			ZH: "請求失敗時，另一個goroutine正持有p.mu，並改用了第二個URL",
+		})
+		expect(a, ruleLock, labelPicked, refusing, a.picked())
 	})
+}
+
+// waitForMutex waits until either a goroutine blocks on a mutex or the request ends. It inspects the stack traces,
+// because package synctest cannot detect that kind of blocking.
+func waitForMutex(request *rafthttp.SnapshotMessage) {
+	stacks := make([]byte, 1<<18)
+	for !bytes.Contains(stacks[:runtime.Stack(stacks, true)], []byte("[sync.Mutex.Lock")) {
+		select {
+		case <-request.Done():
+			return
+		default:
+			runtime.Gosched()
+		}
+	}
 }

@@ -82,18 +82,22 @@ func (m *member) Process(_ context.Context, msg pb.Message) error {
 // IsIDRemoved is always false, because this lab removes no member.
 func (m *member) IsIDRemoved(uint64) bool { return false }
 
-// ReportUnreachable counts the call for Reports.
-func (m *member) ReportUnreachable(uint64) {
+// ReportUnreachable counts the call for Reports, if it is about member b.
+func (m *member) ReportUnreachable(id uint64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.unreachable++
+	if ids.ID(id) == other {
+		m.unreachable++
+	}
 }
 
-// ReportSnapshot keeps the status for Reports.
-func (m *member) ReportSnapshot(_ uint64, status raft.SnapshotStatus) {
+// ReportSnapshot keeps the status for Reports, if it is about member b.
+func (m *member) ReportSnapshot(id uint64, status raft.SnapshotStatus) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.snapshots = append(m.snapshots, status)
+	if ids.ID(id) == other {
+		m.snapshots = append(m.snapshots, status)
+	}
 }
 
 // Received returns the messages that raft has received since the last call. It waits until all goroutines
@@ -107,7 +111,7 @@ func (m *member) Received() []pb.Message {
 	return got
 }
 
-// Reports returns what was reported to raft so far. It waits until all goroutines are idle.
+// Reports returns what was reported to raft about member b so far. It waits until all goroutines are idle.
 func (m *member) Reports() (unreachable int, snapshots []raft.SnapshotStatus) {
 	synctest.Wait()
 	m.mu.Lock()

@@ -34,9 +34,19 @@ type scripted struct {
 	ctx    context.Context
 }
 
+// network returns a network in which member a cannot reach the host named cutoff.
+func network(t testing.TB) *memnet.Network {
+	n := memnet.New()
+	l, err := n.Host("cutoff").Listen("cutoff:1")
+	require.NoError(t, err)
+	t.Cleanup(func() { _ = l.Close() })
+	n.Cut("cutoff", hostOf(me))
+	return n
+}
+
 // startPair starts member a and the scripted member b, and waits until a has opened its streams from b.
 func startPair(t testing.TB) (a *member, b *scripted) {
-	n := memnet.New()
+	n := network(t)
 	a = start(t, n, me)
 
 	b = &scripted{t: t, msgapp: make(chan []byte), hold: make(chan struct{})}

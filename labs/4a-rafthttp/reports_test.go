@@ -13,7 +13,8 @@ import (
 // Task 4A.2: reporting lost messages. In these tests, member b accepts nothing, so member a's queues fill up
 // and further messages are dropped.
 
-// If a message is dropped because its queue is full, raft must be told that the peer is unreachable.
+// If a message is dropped because its queue is full, raft must be told that the peer is unreachable. The same goes
+// for a POST that fails, whatever the type of the message.
 func TestADroppedMessageIsReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, b := startPair(t)
@@ -40,7 +41,26 @@ func TestADroppedMessageIsReported(t *testing.T) {
 			ZH: "報告不可達的次數是否多於256，又少於發出的條數",
 		}, true, unreachable > 256 && unreachable < sent)
 	})
+
+	synctest.Test(t, func(t *testing.T) {
+		a := start(t, network(t), me)
+		defer a.Stop()
+		a.Tr.AddPeer(other, nil)
+		a.Tell(lang.Text{EN: "a knows no URL for b, so every POST fails", ZH: "a不知道b的URL，所以每個POST都會失敗"})
+
+		for i, typ := range []pb.MessageType{
+			pb.MsgApp, pb.MsgApp, pb.MsgAppResp, pb.MsgHeartbeat, pb.MsgHeartbeatResp, pb.MsgVote, pb.MsgProp,
+		} {
+			a.Tr.Send([]pb.Message{{Type: typ, From: uint64(me), To: uint64(other), Entries: newEntries(1, 1, i)}})
+			a.Tell(lang.Text{EN: "a sends a %v with %d entries", ZH: "a發出一條%v，帶著%d個條目"}, typ, i)
+			unreachable, snapshots := a.Reports()
+			expect(a, ruleReported, lang.Text{EN: "reports that b is unreachable", ZH: "報告b不可達的次數"}, i+1, unreachable)
+			expect(a, ruleSnap, lang.Text{EN: "snapshot outcomes reported to raft", ZH: "報告的快照結果"}, "[]", snapshots)
+		}
+	})
 }
+
+var labelOutcomes = lang.Text{EN: "outcomes reported for snapshots to b", ZH: "為發給b的快照報告的結果"}
 
 func TestADroppedSnapshotIsReportedAsFailed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -63,10 +83,19 @@ func TestADroppedSnapshotIsReportedAsFailed(t *testing.T) {
 		a.Tell(lang.Text{EN: "and one more", ZH: "a又發出一條MsgSnap"})
 		unreachable, snapshots = a.Reports()
 		expect(a, ruleReported, lang.Text{EN: "reports that b is unreachable", ZH: "報告b不可達的次數"}, 1, unreachable)
-		expect(a, ruleSnap, lang.Text{EN: "snapshot outcomes reported to raft", ZH: "報告的快照結果"},
-			[]raft.SnapshotStatus{raft.SnapshotFailure}, snapshots)
+		expect(a, ruleSnap, labelOutcomes, []raft.SnapshotStatus{raft.SnapshotFailure}, snapshots)
 
 		close(b.hold)
 		synctest.Wait()
+	})
+
+	// A snapshot is also dropped if its recipient is not a peer.
+	synctest.Test(t, func(t *testing.T) {
+		a := start(t, network(t), me)
+		defer a.Stop()
+		a.Tr.Send([]pb.Message{{Type: pb.MsgSnap, To: uint64(other)}})
+		a.Tell(lang.Text{EN: "a sends a snapshot to b, which is not among its peers", ZH: "a給b發出一條MsgSnap，但b不在a的peer列表中"})
+		_, snapshots := a.Reports()
+		expect(a, ruleSnap, labelOutcomes, []raft.SnapshotStatus{raft.SnapshotFailure}, snapshots)
 	})
 }

@@ -29,7 +29,9 @@ func TestTraffic(t *testing.T) {
 	TestADroppedSnapshotIsReportedAsFailed(t)
 	TestConsecutiveAppendsUseTheShortForm(t)
 	TestOtherAppendsUseTheLongForm(t)
+	TestALinkHeartbeatIsOneByte(t)
 	TestTheShortFormIsReadBack(t)
+	TestAMessageMayComeInPieces(t)
 }
 
 // play sends random appends from member a to member b, and resets their connections now and then. The messages

@@ -17,14 +17,23 @@ import (
 
 // Task 5A.2: replaying entries.
 
-// The entries of three Saves are read back as one list. The first argument of save is the commit index. The
-// arguments of entries are the first index, followed by the term of each entry.
+// mixed returns entries of three kinds: a membership change, an entry without data, and a large entry.
+func mixed(first, term uint64) []pb.Entry {
+	return []pb.Entry{
+		{Index: first, Term: term, Type: pb.EntryConfChange, Data: []byte("add a member")},
+		{Index: first + 1, Term: term},
+		large(first+2, term, 1200),
+	}
+}
+
+// The entries of three Saves are read back as one list, whatever their kind. The first argument of save is the
+// commit index. The arguments of entries are the first index, followed by the term of each entry.
 func TestEntriesComeBackInOrder(t *testing.T) {
 	b := begin(t, 1<<16)
 	b.save(0, entries(1, 1)...)
 	b.save(1, entries(2, 1, 1, 1)...)
-	b.save(4, entries(5, 2, 2)...)
-	b.close().expectEntries(ruleOrder, walpb.Snapshot{}, entries(1, 1, 1, 1, 1, 2, 2))
+	b.save(4, mixed(5, 2)...)
+	b.close().expectEntries(ruleOrder, walpb.Snapshot{}, append(entries(1, 1, 1, 1, 1), mixed(5, 2)...))
 }
 
 // If an entry is saved at an index that the log already has, it replaces the old entry and all that follow it. Each
@@ -42,10 +51,14 @@ func TestALaterEntryReplacesTheOldOne(t *testing.T) {
 		{"all entries", [][]pb.Entry{entries(1, 3)}, entries(1, 3)},
 		{"repeatedly", [][]pb.Entry{entries(4, 2, 2), entries(4, 3), entries(2, 4, 4)}, entries(1, 1, 4, 4)},
 		{"and the log then continues", [][]pb.Entry{entries(2, 2), entries(3, 2, 2)}, entries(1, 1, 2, 2, 2)},
+		{"by an entry of the same term", [][]pb.Entry{entries(3, 1)}, entries(1, 1, 1, 1)},
+		{"by an entry of a lower term", [][]pb.Entry{entries(3, 3, 3), entries(3, 2)}, entries(1, 1, 1, 2)},
+		{"by entries of other kinds", [][]pb.Entry{mixed(1, 2)}, mixed(1, 2)},
+		{"by an entry without data", [][]pb.Entry{{{Index: 1, Term: 2}}}, []pb.Entry{{Index: 1, Term: 2}}},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
 			b := begin(t, 1<<16)
-			b.save(1, entries(1, 1, 1, 1, 1, 1)...)
+			b.save(2, entries(1, 1, 1, 1, 1, 1)...)
 			for _, list := range c.again {
 				b.save(1, list...)
 			}
@@ -76,6 +89,7 @@ func TestOnlyEntriesAfterTheSnapshotAreReturned(t *testing.T) {
 	snapshotted(t).expectEntries(ruleBehind, at3, entries(4, 1, 1))
 	snapshotted(t, entries(6, 1)...).expectEntries(ruleBehind, at3, entries(4, 1, 1, 1))
 	snapshotted(t, entries(4, 2)...).expectEntries(ruleBehind, at3, entries(4, 2))
+	snapshotted(t, entries(5, 2)...).expectEntries(ruleBehind, at3, entries(4, 1, 2))
 	snapshotted(t, entries(4, 2)...).expectEntries(ruleBehind, walpb.Snapshot{}, entries(1, 1, 1, 1, 2))
 }
 
@@ -106,7 +120,7 @@ func TestAGapIsRefused(t *testing.T) {
 
 	b = begin(t, 1<<16)
 	b.save(0, entries(1, 1, 1)...)
-	b.saveAfterGap(4, 1)
+	b.saveAfterGap(4, 2)
 	gap(b.close(), walpb.Snapshot{}, 4, 2)
 
 	b = begin(t, 1<<16)
@@ -115,6 +129,13 @@ func TestAGapIsRefused(t *testing.T) {
 	require.NoError(t, b.w.SaveSnapshot(walpb.Snapshot{Index: 3, Term: 1}))
 	b.saveAfterGap(7, 1)
 	gap(b.close(), walpb.Snapshot{Index: 3, Term: 1}, 7, 5)
+
+	// No entry has followed the snapshot yet, so the error names the snapshot's index.
+	b = begin(t, 1<<16)
+	b.Tell("SaveSnapshot 3/t1")
+	require.NoError(t, b.w.SaveSnapshot(walpb.Snapshot{Index: 3, Term: 1}))
+	b.saveAfterGap(9, 2)
+	gap(b.close(), walpb.Snapshot{Index: 3, Term: 1}, 9, 3)
 
 	// Entry 3/t2 removes the entries 4 and 5, which leaves a gap before entry 6.
 	b = begin(t, 1<<16)

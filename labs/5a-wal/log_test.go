@@ -205,12 +205,14 @@ func (b *testLog) expectEntries(rule string, from walpb.Snapshot, want []pb.Entr
 	b.expectData(rule, want, got)
 }
 
-// expectData checks that the entries of two equally long lists have the same data.
+// expectData checks that the entries of two equally long lists have the same type and data.
 func (b *testLog) expectData(rule string, want, got []pb.Entry) {
 	b.T.Helper()
 	for i := range got {
 		what := explain.Sprintf(lang.Text{EN: "data of entry %s", ZH: "條目%s的資料"}, show(got[i:i+1]))
 		expect(b, rule, what, fmt.Sprintf("%q", want[i].Data), fmt.Sprintf("%q", got[i].Data))
+		what = explain.Sprintf(lang.Text{EN: "Type of entry %s", ZH: "條目%s的Type"}, show(got[i:i+1]))
+		expect(b, rule, what, want[i].Type, got[i].Type)
 	}
 }
 

@@ -33,6 +33,7 @@ func TestALogThatReachesFarEnoughIsComplete(t *testing.T) {
 		{"everything is committed and applied", 7, 7, 7},
 		{"the last entries are not committed yet", 7, 3, 3},
 		{"the saved commit index lags behind the backend", 7, 3, 5},
+		{"the backend has applied the last entry", 7, 3, 7},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
 			got := wal.CheckComplete(c.last, c.commit, c.applied)
@@ -50,13 +51,18 @@ func TestMissingEntriesAreReported(t *testing.T) {
 	for _, c := range []struct {
 		reason                string
 		last, commit, applied uint64
-		index                 string // how the error names the index that is past the end of the log
+		index                 string // how the error names the index that is too high, or "" if both are
 	}{
 		{"one committed entry is missing", 41, 42, 0, "HardState.Commit is 42"},
 		{"many committed entries are missing", 41, 57, 30, "HardState.Commit is 57"},
 		{"one applied entry is missing", 41, 41, 42, "the backend's consistent index is 42"},
 		{"applied entries are missing and the commit index lags", 41, 30, 57, "the backend's consistent index is 57"},
 		{"an empty log", 0, 0, 57, "the backend's consistent index is 57"},
+		{"an empty log with a commit index", 0, 57, 0, "HardState.Commit is 57"},
+		{"the backend has applied every entry that is left", 41, 57, 41, "HardState.Commit is 57"},
+		{"both indexes are too high", 41, 57, 50, ""},
+		{"both indexes are too high and the commit index lags", 41, 50, 57, ""},
+		{"both indexes are too high and equal", 41, 57, 57, ""},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
 			err := wal.CheckComplete(c.last, c.commit, c.applied)
@@ -74,7 +80,15 @@ func TestMissingEntriesAreReported(t *testing.T) {
 				EN: "an error that wraps ErrLostEntries",
 				ZH: "包裝了ErrLostEntries的錯誤",
 			})
-			text := fmt.Sprintf("the log ends at index %d, %s", c.last, c.index)
+
+			ends := fmt.Sprintf("the log ends at index %d, ", c.last)
+			text := ends + c.index
+			if c.index == "" { // The error may name either index.
+				text = fmt.Sprint(ends, "HardState.Commit is ", c.commit)
+				if !strings.Contains(err.Error(), text) {
+					text = fmt.Sprint(ends, "the backend's consistent index is ", c.applied)
+				}
+			}
 			want := explain.Sprintf(lang.Text{EN: "an error that says %q", ZH: "錯誤的內容包含%q"}, text)
 			check(strings.Contains(err.Error(), text), want)
 		})

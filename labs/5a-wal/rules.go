@@ -18,8 +18,8 @@ var (
 		ZH: "完整的日誌：提交索引和consistent index都不大於最後一個條目的索引時，傳回nil（ch05-wal-snap/wal/errors.go）",
 	})
 	ruleOrder = explain.Rule(lang.Text{
-		EN: "in order: entries are read back in the order in which they were saved, with the same data; e.Data must be copied (book §5.1.3)",
-		ZH: "按順序讀回：條目的順序和資料都要與寫入時一樣；e.Data之後會被覆蓋，必須複製（書中§5.1.3）",
+		EN: "in order: entries are read back in the order in which they were saved, with the same type and data; e.Data must be copied (book §5.1.3)",
+		ZH: "按順序讀回：條目的順序、Type和資料都要與寫入時一樣；e.Data之後會被覆蓋，必須複製（書中§5.1.3）",
 	})
 	ruleReplace = explain.Rule(lang.Text{
 		EN: "repeated index: an entry whose index has appeared before replaces the earlier entry and all that follow it (Raft §5.3)",
@@ -46,12 +46,12 @@ var (
 		ZH: "不滿足T1：記錄雖然壞了，卻沒有缺少任何部分，就不算沒寫完，不能截掉（ch05-wal-snap/wal/tear.go）",
 	})
 	ruleFollows = explain.Rule(lang.Text{
-		EN: "T2: a record that is followed by other data is not torn unless a sector is missing, because it may have been synced (ch05-wal-snap/wal/tear.go)",
-		ZH: "T2：壞記錄沒有缺少磁區，後面又有別的內容，說明它可能已經落盤，不能當作沒寫完（ch05-wal-snap/wal/tear.go）",
+		EN: "T2: a record that is followed by other data is not torn unless a sector before that data is missing, because it may have been synced (ch05-wal-snap/wal/tear.go)",
+		ZH: "T2：壞記錄後面還有別的內容，在這些內容之前又沒有缺少磁區，說明它可能已經落盤，不能當作沒寫完（ch05-wal-snap/wal/tear.go）",
 	})
 	ruleLength = explain.Rule(lang.Text{
-		EN: "T3: a record is not torn if there is data after its length field, and that field is invalid or disagrees with the length inside the record (ch05-wal-snap/wal/tear.go)",
-		ZH: "T3：長度欄位之後已經寫了內容時，這個欄位必須合法，而且和記錄頭算出的長度一致，否則不能當作沒寫完（ch05-wal-snap/wal/tear.go）",
+		EN: "T3: a record is not torn if there is data after its length field, and that field is invalid or disagrees with the length inside the record; a head that cannot be parsed disagrees with nothing (ch05-wal-snap/wal/tear.go)",
+		ZH: "T3：長度欄位之後已經寫了內容時，這個欄位必須合法，而且和記錄頭算出的長度一致，否則不能當作沒寫完；記錄頭無法解析時，不用比較長度（ch05-wal-snap/wal/tear.go）",
 	})
 	ruleKept = explain.Rule(lang.Text{
 		EN: "durability: after a power failure, the log contains everything that Save had synced, and nothing that was never saved (book §5.1.4)",

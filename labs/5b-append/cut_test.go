@@ -8,6 +8,7 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 	pb "insideetcd/ch03-etcdraft/raftpb"
 	"insideetcd/ch05-wal-snap/fileutil"
+	"insideetcd/ch05-wal-snap/sim/simdisk"
 )
 
 // small is a segment size, in bytes, that the tests can easily fill.
@@ -18,40 +19,61 @@ func filling(term, index uint64) pb.Entry {
 	return pb.Entry{Term: term, Index: index, Data: make([]byte, small)}
 }
 
+// afterOneCut returns a log whose segments are so small that every Save ends with a cut. Its last segment is 1-4.wal,
+// and the spare file 1.tmp is ready.
+func afterOneCut(t *testing.T) *member {
+	m := begin(t, 8)
+	m.save(state(1, 1, 0), entries(1, 1, 3)...)
+	m.must(m.w.Prepare())
+	return m
+}
+
 // A cut finishes the full segment, 0-0.wal, and turns the spare file 0.tmp into the next segment, 1-2.wal. With
 // unsafeNoFsync, the full segment is not synced, but the other steps are the same.
 //
 // The entry filling(term, index) is large enough to fill a small segment, and m.save returns the disk operations
 // that Save made.
 func TestTheStepsOfACut(t *testing.T) {
-	const next = "write 0.tmp, sync 0.tmp, rename 0.tmp, syncDir wal, open 1-2.wal]"
 	m := begin(t, small)
 
 	calls := m.save(state(1, 1, 0), filling(1, 1))
-	want := "[write 0-0.wal, datasync 0-0.wal, truncate 0-0.wal, sync 0-0.wal, " + next
+	want := "[write 0-0.wal, datasync 0-0.wal, truncate 0-0.wal, sync 0-0.wal, " +
+		"write 0.tmp, sync 0.tmp, rename 0.tmp, syncDir wal, open 1-2.wal]"
 	expect(m, ruleSteps, labelCalls, want, calls)
 	_, err := m.disk.TryLockFile(walDir+"/0000000000000001-0000000000000002.wal", os.O_RDWR, 0)
 	expect(m, ruleSteps, lang.Text{EN: "openSegment has locked the new segment", ZH: "新的日誌檔案是否已由openSegment加鎖"},
 		true, errors.Is(err, fileutil.ErrLocked))
 
-	m = begin(t, small)
+	// In the second cut, a new commit index is still in the buffer, so finishTail has something to flush.
+	const third = "write 1.tmp, sync 1.tmp, rename 1.tmp, syncDir wal, open 2-4.wal]"
+	m = afterOneCut(t)
+	expect(m, ruleSteps, labelCalls, "[write 1-4.wal, truncate 1-4.wal, sync 1-4.wal, "+third, m.save(state(1, 1, 2)))
+
+	m = afterOneCut(t)
 	m.Tell(lang.Text{EN: "unsafeNoFsync is set", ZH: "unsafeNoFsync為true"})
 	m.w.SetUnsafeNoFsync()
-	calls = m.save(state(1, 1, 0), filling(1, 1))
-	expect(m, ruleSteps, labelCalls, "[write 0-0.wal, truncate 0-0.wal, "+next, calls)
+	expect(m, ruleSteps, labelCalls, "[write 1-4.wal, truncate 1-4.wal, "+third, m.save(state(1, 1, 2)))
 }
 
-// Entry 3 of term 2 replaces the entries 3 to 5 and fills the segment. The next segment must therefore be named
-// after index 4, not 6, and must begin with the last HardState.
+// Entries 2 and 3 of term 2 replace the entries 2 to 5 and fill the segment. The next segment must therefore be named
+// after index 4, not 6, and must begin with the last HardState, although an earlier one had a higher commit index.
 //
 // The helpers are state(term, vote, commit), entries(term, first, last) and filling(term, index).
 func TestTheNextSegmentContinuesTheLog(t *testing.T) {
 	m := begin(t, small)
-	m.save(state(2, 3, 1), entries(1, 1, 5)...)
-	m.save(unchanged, filling(2, 3))
+	m.save(state(2, 3, 4), entries(1, 1, 5)...)
+	m.save(state(2, 3, 1))
+	m.save(unchanged, pb.Entry{Term: 2, Index: 2}, filling(2, 3))
 	expect(m, ruleName, lang.Text{EN: "segments", ZH: "日誌檔案"}, "[0-0.wal 1-4.wal]", m.segments())
 	m.save(unchanged, entries(2, 4, 4)...)
 	m.expectRecords(ruleHead, "1-4.wal", "[term 2 vote 3 commit 1, entry 4/t2]")
+
+	// A Save that makes a snapshot valid can fill a segment too.
+	m = afterOneCut(t)
+	m.must(m.saveRecord(at(1, 5)))
+	m.save(state(1, 1, 5))
+	expect(m, ruleFull, lang.Text{EN: "segments", ZH: "日誌檔案"}, "[0-0.wal 1-4.wal 2-6.wal]", m.segments())
+	m.expectRecords(ruleHead, "2-6.wal", "[term 1 vote 1 commit 5]")
 }
 
 // Save starts a new segment once the current one has no bytes left. The test measures some records, and then saves
@@ -73,21 +95,62 @@ func TestWhenASegmentIsFull(t *testing.T) {
 		m.expectRecords(ruleFull, "0-0.wal", all)
 	}
 
+	// The cut leaves nothing after the records.
+	m := write(size)
+	content, err := fileutil.ReadFile(m.disk, walDir+"/0000000000000000-0000000000000000.wal")
+	m.must(err)
+	label := lang.Text{EN: "size of 0-0.wal after its truncation", ZH: "0-0.wal截斷之後的大小"}
+	expect(m, ruleSteps, label, size, len(content))
+
 	// An empty Save does nothing, even if the segment is already full.
-	m := begin(t, 8)
-	expect(m, ruleNoSync, labelCalls, noCalls, m.save(unchanged))
+	m = begin(t, 8)
+	expect(m, ruleNoSync, labelCalls, noCalls, m.save(unchanged, []pb.Entry{}...))
 }
 
-// Whichever disk operation of a cut fails, that Save and the next one must return the error without touching the
-// disk again. After Close, the spare file 0.tmp must no longer be locked, which shows that it was closed.
+// Whichever step of a cut fails, that Save and all later ones must return the error without touching the disk again.
 func TestAFailedCutIsFinal(t *testing.T) {
-	// Calls 3 to 9 are the disk operations of the cut, which TestTheStepsOfACut lists.
-	for call := 3; call <= 9; call++ {
-		m := begin(t, small)
-		m.expectFailureAt(call, filling(1, 1))
-		m.must(m.w.Close())
-		_, err := m.disk.TryLockFile(walDir+"/0.tmp", os.O_RDWR, 0)
-		expect(m, ruleFinal, lang.Text{EN: "0.tmp is still open", ZH: "0.tmp是否還沒關閉"},
-			false, errors.Is(err, fileutil.ErrLocked))
+	// These are the eight disk operations of the second cut in TestTheStepsOfACut.
+	for call := 1; call <= 8; call++ {
+		m := afterOneCut(t)
+		m.expectFailureAt(call, state(1, 1, 2))
+		m.expectClosed("1.tmp")
 	}
+
+	// If the metadata is too large for the encoder's buffer, the fifth disk operation is a write by writeHead.
+	m := begin(t, small)
+	m.Tell(lang.Text{
+		EN: "the log's metadata has 512 KB, so writeHead writes to the disk",
+		ZH: "日誌的metadata有512 KB，所以writeHead會寫磁碟",
+	})
+	m.must(errors.Join(m.w.Close(), m.disk.RemoveAll(walDir)))
+	var err error
+	m.w, err = m.cfg.Create(walDir, make([]byte, 1<<19))
+	m.must(err)
+	m.must(m.w.Prepare())
+	m.expectFailureAt(5, state(1, 1, 0))
+	m.expectClosed("0.tmp")
+
+	// If closing the spare file fails, that is an error too, but it must not replace an earlier one.
+	closing := lang.Text{EN: "closing the spare file is going to fail", ZH: "關閉備用檔案時將會出錯"}
+	m = afterOneCut(t)
+	m.Tell(closing)
+	m.closeErr = errDisk
+	expect(m, ruleFinal, labelDiskError, true, errors.Is(m.trySave(state(1, 1, 2)), errDisk))
+
+	m = afterOneCut(t)
+	m.Tell(closing)
+	m.closeErr = os.ErrInvalid
+	m.expectFailureAt(5, state(1, 1, 2))
+
+	// Save still holds the mutex near the end of a cut.
+	afterOneCut(t).expectMutexAt(simdisk.SyncDir)
+}
+
+// expectClosed closes the log, and checks that a spare file is no longer locked, which shows that it was closed.
+func (m *member) expectClosed(spare string) {
+	m.T.Helper()
+	m.must(m.w.Close())
+	_, err := m.disk.TryLockFile(walDir+"/"+spare, os.O_RDWR, 0)
+	expect(m, ruleFinal, lang.Text{EN: "the spare file is still open", ZH: "備用檔案是否還沒關閉"},
+		false, errors.Is(err, fileutil.ErrLocked))
 }

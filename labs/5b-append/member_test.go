@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -32,9 +33,11 @@ var (
 
 // These labels say which value a failed call to expect was checking.
 var (
-	labelCalls  = lang.Text{EN: "calls", ZH: "磁碟操作"}
-	labelLoaded = lang.Text{EN: "loaded", ZH: "載入的快照"}
-	labelValid  = lang.Text{EN: "valid", ZH: "有效的快照"}
+	labelCalls     = lang.Text{EN: "calls", ZH: "磁碟操作"}
+	labelLoaded    = lang.Text{EN: "loaded", ZH: "載入的快照"}
+	labelValid     = lang.Text{EN: "valid", ZH: "有效的快照"}
+	labelError     = lang.Text{EN: "error of Save", ZH: "Save傳回的錯誤"}
+	labelDiskError = lang.Text{EN: "Save returns the disk's error", ZH: "Save是否傳回了磁碟的錯誤"}
 )
 
 // member has a log and snapshot files on its own simulated disk.
@@ -46,7 +49,30 @@ type member struct {
 	snaps  *snap.Snapshotter
 	calls  []string // the disk operations since the last Save began
 	failIn int      // if n > 0, the nth disk operation from now fails
+
+	closeErr error // what closing one of the log's files returns
 }
+
+// closingDisk is the member's disk as the log sees it. It lets a test make Close fail, which simdisk never does.
+type closingDisk struct {
+	*simdisk.Disk
+	closeErr *error
+}
+
+func (d closingDisk) TryLockFile(path string, flag int, perm os.FileMode) (fileutil.File, error) {
+	f, err := d.Disk.TryLockFile(path, flag, perm)
+	if err != nil {
+		return nil, err
+	}
+	return closingFile{f, d.closeErr}, nil
+}
+
+type closingFile struct {
+	fileutil.File
+	closeErr *error
+}
+
+func (f closingFile) Close() error { return errors.Join(f.File.Close(), *f.closeErr) }
 
 // begin creates a log. Its first records are a checksum, the metadata and snapshot 0/t0.
 func begin(t testing.TB, segmentBytes int64) *member {
@@ -59,7 +85,7 @@ func beginOn(t testing.TB, disk *simdisk.Disk, segmentBytes int64) *member {
 	t.Helper()
 	quiet := slog.New(slog.DiscardHandler)
 	m := &member{Story: explain.Begin(t), disk: disk, snaps: snap.NewOn(disk, quiet, snapDir)}
-	m.cfg = wal.Config{Logger: quiet, FS: disk, SegmentBytes: segmentBytes}
+	m.cfg = wal.Config{Logger: quiet, FS: closingDisk{disk, &m.closeErr}, SegmentBytes: segmentBytes}
 	m.Tell(lang.Text{EN: "a new log; a segment is full at %d bytes", ZH: "創建一份日誌，每個日誌檔案到%d位元組就算寫滿"}, segmentBytes)
 
 	m.must(fileutil.MakeDirAllIn(disk, snapDir))
@@ -149,7 +175,7 @@ func (m *member) trySave(st pb.HardState, list ...pb.Entry) error {
 // "[write 0-0.wal, datasync 0-0.wal]".
 func (m *member) save(st pb.HardState, list ...pb.Entry) string {
 	m.T.Helper()
-	expect(m, ruleSucceeds, lang.Text{EN: "error of Save", ZH: "Save傳回的錯誤"}, nil, m.trySave(st, list...))
+	expect(m, ruleSucceeds, labelError, nil, m.trySave(st, list...))
 	return show(m.calls...)
 }
 

@@ -43,8 +43,12 @@ func TestPowerCuts(t *testing.T) {
 	// Random runs may miss a bug that loses data or breaks a central rule, so also test for those directly.
 	TestTheNewestListedSnapshotIsLoaded(t)
 	TestOnlyCommittedSnapshotsAreValid(t)
+	TestASnapshotInASkippedSegmentIsNotValid(t)
+	TestOnlyATornRecordIsTolerated(t)
+	TestEntriesComeBeforeTheState(t)
 	TestWhatMustBeSynced(t)
 	TestCommittingASnapshotIsSynced(t)
+	TestAFailureIsFinal(t)
 	TestTheStepsOfACut(t)
 	TestTheNextSegmentContinuesTheLog(t)
 	TestAFailedCutIsFinal(t)

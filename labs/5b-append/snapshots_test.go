@@ -22,21 +22,25 @@ func TestTheNewestListedSnapshotIsLoaded(t *testing.T) {
 	m := begin(t, neverFull)
 	m.must(errors.Join(m.saveFile(at(1, 3)), m.saveFile(at(2, 6)), m.saveFile(at(2, 9))))
 	expect(m, ruleNamed, labelLoaded, "[snapshot 6/t2]", m.load(at(1, 3), at(2, 6)))
-	expect(m, ruleNamed, labelLoaded, "[snapshot 9/t2]", m.load(at(2, 9), at(1, 3)))
+	expect(m, ruleNamed, labelLoaded, "[snapshot 9/t2]",
+		m.load(at(1, 3), at(2, 12), at(2, 9), at(2, 6), at(3, 9), at(0, 0)))
 	expect(m, ruleNamed, labelLoaded, "[snapshot 3/t1]", m.load(at(1, 3), at(2, 7), at(3, 9)))
+	expect(m, ruleNamed, labelLoaded, snap.ErrNoSnapshot, m.load(at(0, 0), at(1, 6)))
 	expect(m, ruleNamed, labelLoaded, snap.ErrNoSnapshot, m.load())
 }
 
 func TestADamagedFileIsSkipped(t *testing.T) {
 	m := begin(t, neverFull)
 	m.must(m.saveFile(at(1, 3)))
-	m.Tell(lang.Text{EN: "the file of snapshot 6/t2 is damaged", ZH: "快照6/t2的檔案損壞了"})
+	m.Tell(lang.Text{EN: "the files of snapshots 6/t2 and 9/t2 are damaged", ZH: "快照6/t2和9/t2的檔案損壞了"})
 	m.writeFile(snapDir+"/"+snap.FileName(2, 6), []byte("damaged"))
-	expect(m, ruleNamed, labelLoaded, "[snapshot 3/t1]", m.load(at(1, 3), at(2, 6)))
+	m.writeFile(snapDir+"/"+snap.FileName(2, 9), nil)
+	expect(m, ruleNamed, labelLoaded, "[snapshot 3/t1]", m.load(at(1, 3), at(2, 6), at(2, 9)))
 }
 
 // The log grows by one segment at a time. A snapshot becomes valid once the last HardState commits its index,
-// which never happens for the snapshot at index 9.
+// which never happens for the snapshots at indexes 8 and 9. The snapshot's term does not matter, and the result is in
+// the order of the records.
 //
 // The arguments of segment are the index in the segment's name, and then its records: at(term, index) is a snapshot,
 // and state(term, vote, commit) is a HardState.
@@ -46,40 +50,66 @@ func TestOnlyCommittedSnapshotsAreValid(t *testing.T) {
 	expect(l, ruleValid, labelValid, show(at(0, 0)), l.valid())
 	l.segment(6, state(1, 1, 5))
 	expect(l, ruleValid, labelValid, show(at(0, 0), at(1, 5)), l.valid())
-	l.segment(6, pb.Entry{Term: 1, Index: 6}, state(1, 1, 6), at(2, 9), at(1, 6))
+	l.segment(6, pb.Entry{Term: 1, Index: 6}, state(1, 1, 6), at(2, 8), at(2, 9), at(2, 7), at(1, 6))
 	expect(l, ruleValid, labelValid, show(at(0, 0), at(1, 5), at(1, 6)), l.valid())
+	l.segment(10, state(1, 1, 9), state(1, 1, 7))
+	expect(l, ruleValid, labelValid, show(at(0, 0), at(1, 5), at(2, 7), at(1, 6)), l.valid())
+
+	// The oldest segments have been purged, so this log does not begin with the empty snapshot.
+	l = byHand(t)
+	l.segment(4, at(1, 5))
+	expect(l, ruleValid, labelValid, "[]", l.valid())
 }
 
-// The snapshot at index 2 is committed, but its record is in the first segment. Reading from index 2 begins with
-// the second segment, and so would never find that record.
+// The snapshots at indexes 3 and 4 are committed, but their records are in the first segment. Reading from either
+// index begins with the second segment, and so would never find the record. The other snapshots are not affected.
 //
 // The arguments of segment are the index in the segment's name, and then its records: at(term, index) is a snapshot,
 // and state(term, vote, commit) is a HardState.
 func TestASnapshotInASkippedSegmentIsNotValid(t *testing.T) {
 	l := byHand(t)
-	l.segment(0, at(0, 0), at(1, 2), pb.Entry{Term: 1, Index: 1})
-	l.segment(2, pb.Entry{Term: 1, Index: 2}, state(1, 1, 2))
-	expect(l, ruleSkipped, labelValid, show(at(0, 0)), l.valid())
+	l.segment(0, at(0, 0), at(1, 2), at(1, 3), at(1, 4))
+	l.segment(3, at(1, 5), state(1, 1, 5))
+	expect(l, ruleSkipped, labelValid, show(at(0, 0), at(1, 2), at(1, 5)), l.valid())
 }
 
 // A torn record ends the log. Here it is the HardState that commits the snapshot at index 9, so only the earlier
-// snapshot is valid. A complete record that cannot be decoded is an error.
+// snapshot is valid. Any other damage is an error, and so is a snapshot or a HardState that cannot be decoded.
+// Entries are not decoded at all.
 //
 // The arguments of segment are the index in the segment's name, and then its records: at(term, index) is a snapshot,
 // and state(term, vote, commit) is a HardState.
 func TestOnlyATornRecordIsTolerated(t *testing.T) {
 	l := byHand(t)
-	path, content := l.segment(0, at(1, 5), state(1, 1, 5), at(1, 9), state(1, 1, 9))
+	path, content := l.segment(0, at(1, 5), undecodable(wal.EntryType), state(1, 1, 5), at(1, 9), state(1, 1, 9))
 	l.Tell(lang.Text{EN: "the last record is torn", ZH: "最後一筆記錄只寫了一部分"})
 	l.writeFile(path, content[:len(content)-10])
 	expect(l, ruleTorn, labelValid, show(at(1, 5)), l.valid())
 
+	l.Tell(lang.Text{
+		EN: "instead, the last record is complete, but has a flipped bit",
+		ZH: "換一種情況：最後一筆記錄寫完了，但是翻轉了一個位元",
+	})
+	content[len(content)-1] ^= 1
+	l.writeFile(path, content)
+	l.expectError()
+
+	l.Tell(lang.Text{EN: "instead, the segment is missing", ZH: "再換一種情況：日誌檔案不存在"})
+	l.must(l.disk.Remove(path))
+	l.expectError()
+
 	for _, kind := range []int64{wal.SnapshotType, wal.StateType} {
 		l = byHand(t)
 		l.segment(0, at(0, 0), undecodable(kind), state(1, 1, 0))
-		_, failed := l.valid().(error)
-		expect(l, ruleTorn, lang.Text{EN: "an error is returned", ZH: "是否傳回了錯誤"}, true, failed)
+		l.expectError()
 	}
+}
+
+// expectError checks that ValidSnapshotEntries returns an error.
+func (l *handmade) expectError() {
+	l.T.Helper()
+	_, failed := l.valid().(error)
+	expect(l, ruleTorn, lang.Text{EN: "an error is returned", ZH: "是否傳回了錯誤"}, true, failed)
 }
 
 // handmade is a log whose segments the test encodes itself, so that it does not depend on the task that

@@ -1,6 +1,7 @@
 package keyindex
 
 import (
+	"slices"
 	"testing"
 
 	"insideetcd/ch01-intro/support/lang"
@@ -39,6 +40,20 @@ func TestAReadFindsTheNewestChangeUpToItsRevision(t *testing.T) {
 	}
 	expect(s, ruleRead, lang.Text{EN: "a read of x at 2", ZH: "在revision 2讀取x"}, "nothing", s.finds("x", 2))
 	expect(s, ruleRead, lang.Text{EN: "a read of x at 13", ZH: "在revision 13讀取x"}, "13.0", s.finds("x", 13))
+
+	// In this history, k has many generations, and the last one has many changes.
+	lives := slices.Repeat([]txn{{"+k"}, {"-k"}}, 20)
+	m := newModel(append(lives, slices.Repeat([]txn{{"+k"}}, 40)...)...)
+	storedModel(t, m).expectReads(ruleRead, m, "k", 1)
+}
+
+// expectReads checks that the store agrees with m on every read of key from the given revision on.
+func (s *store) expectReads(rule string, m *model, key string, from int64) {
+	s.T.Helper()
+	for at := from; at <= m.rev; at++ {
+		label := explain.Sprintf(lang.Text{EN: "a read of %s at %d", ZH: "在revision %[2]d讀取%[1]s"}, key, at)
+		expect(s, rule, label, m.finds(key, at), s.finds(key, at))
+	}
 }
 
 // A compaction removes the changes that reads at its revision or later do not need. Each case compacts the example
@@ -93,4 +108,15 @@ func TestADeletionAndAPutInOneTransaction(t *testing.T) {
 	s = stored(t, txn{"+k", "-k", "+k"}, txn{"+x"})
 	s.compact(3)
 	expect(s, ruleSame, diskLabel, "2.2", s.disk("k"))
+
+	// These transactions change k several times in other ways. The store is compacted at each revision in turn.
+	m := newModel(txn{"+k", "+k", "+k"}, txn{"+x"}, txn{"+k", "+k", "+k", "+k"}, txn{"+x", "+k", "-k"}, txn{"+x"},
+		txn{"+k", "-k", "+k", "-k", "+k"}, txn{"+x"}, txn{"-k", "+k", "-k"}, txn{"+x", "+x", "+x", "+k"}, txn{"+k"})
+	s = storedModel(t, m)
+	for at := int64(2); at <= m.rev; at++ {
+		s.expectReads(ruleSame, m, "k", at)
+		m.compact(at)
+		s.compact(at)
+		expect(s, ruleSame, diskLabel, m.disk("k"), s.disk("k"))
+	}
 }

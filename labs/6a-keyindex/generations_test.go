@@ -2,12 +2,15 @@ package keyindex
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"insideetcd/ch01-intro/support/lang"
 )
 
 // The tests in this file belong to task 6A.1, and check the generations of a key.
+
+var generationsLabel = lang.Text{EN: `generations of "k"`, ZH: "k的generation"}
 
 // expectGenerations runs the given transactions on an empty store, and checks the generations of k.
 func expectGenerations(t *testing.T, want string, history ...txn) {
@@ -16,8 +19,7 @@ func expectGenerations(t *testing.T, want string, history ...txn) {
 	for _, changes := range history {
 		s.do(changes...)
 	}
-	label := lang.Text{EN: `generations of "k"`, ZH: "k的generation"}
-	expect(s, ruleGenerations, label, want, fmt.Sprint(s.Generations([]byte("k"))))
+	expect(s, ruleGenerations, generationsLabel, want, fmt.Sprint(s.Generations([]byte("k"))))
 }
 
 // Deleting a key ends its generation, and the next put begins a new one.
@@ -35,6 +37,10 @@ func TestAnOpenGenerationIsTheLast(t *testing.T) {
 	expectGenerations(t, "[[2.0]]", txn{"+k"})
 	expectGenerations(t, "[[2.0 3.0 4.0]]", txn{"+k"}, txn{"+k"}, txn{"+k"})
 	expectGenerations(t, "[]", txn{"+another"})
+
+	// A put never removes a revision, however many there are.
+	many := slices.Repeat(txn{"+k"}, 40)
+	expectGenerations(t, fmt.Sprint(newModel(many).generations("k")), many)
 }
 
 // If one transaction deletes k and puts it again, the two changes belong to different generations.
@@ -43,4 +49,5 @@ func TestAnOpenGenerationIsTheLast(t *testing.T) {
 // generation, in which "3.0" is the first change of revision 3, and a † marks a tombstone.
 func TestOneTransactionMayEndAGenerationAndBeginOne(t *testing.T) {
 	expectGenerations(t, "[[2.0 3.0†] [3.1 4.0]]", txn{"+k"}, txn{"-k", "+k"}, txn{"+k"})
+	expectGenerations(t, "[[2.0 2.1 2.2†] [2.3 2.4†] [2.5]]", txn{"+k", "+k", "-k", "+k", "-k", "+k"})
 }

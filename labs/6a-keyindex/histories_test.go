@@ -20,6 +20,7 @@ func TestHistories(t *testing.T) {
 	TestAReadFindsTheNewestChangeUpToItsRevision(t)
 	TestCompactionKeepsWhatAReadFinds(t)
 	TestTheDeletionAtTheCompactRevisionStays(t)
+	TestADeletionAndAPutInOneTransaction(t)
 
 	seeds.Each(20, 1, func(seed uint64, _ int) { history(t, seed) })
 }
@@ -82,9 +83,6 @@ func compare(s *store, m *model, compacted int64) {
 		label = explain.Sprintf(lang.Text{EN: "generations of %s", ZH: "%s的generation"}, key)
 		expect(s, ruleGenerations, label, fmt.Sprint(m.generations(key)), fmt.Sprint(s.Generations([]byte(key))))
 
-		for at := max(2, compacted); at <= m.rev; at++ {
-			label = explain.Sprintf(lang.Text{EN: "a read of %s at %d", ZH: "在revision %[2]d讀取%[1]s"}, key, at)
-			expect(s, ruleRead, label, m.finds(key, at), s.finds(key, at))
-		}
+		s.expectReads(ruleRead, m, key, max(2, compacted))
 	}
 }

@@ -31,7 +31,14 @@ type model struct {
 	rev     int64
 }
 
-func newModel() *model { return &model{rev: 1} }
+// newModel returns a model that holds the given transactions, starting at revision 2.
+func newModel(history ...txn) *model {
+	m := &model{rev: 1}
+	for _, changes := range history {
+		m.apply(changes)
+	}
+	return m
+}
 
 // newest returns the newest change of key at or before revision at.
 func (m *model) newest(key string, at int64) (found change, ok bool) {
@@ -148,11 +155,7 @@ func (m *model) story() string {
 // each put is its own revision, so that a test can tell which record a read has found.
 func stored(t testing.TB, history ...txn) *store {
 	t.Helper()
-	m := newModel()
-	for _, changes := range history {
-		m.apply(changes)
-	}
-	return storedModel(t, m)
+	return storedModel(t, newModel(history...))
 }
 
 // storedModel opens a store whose disk already holds the changes of m.

@@ -21,8 +21,8 @@ func TestAPutContinuesTheOpenGeneration(t *testing.T) {
 	s.do("+another", "+k")
 	expect(s, ruleVersion, recordLabel, "5.1: create revision 2, version 4", s.newestRecord("k"))
 
-	s.do("+another")
-	expect(s, ruleVersion, recordLabel, "6.0: create revision 5, version 2", s.newestRecord("another"))
+	s.do("+another", "+another")
+	expect(s, ruleVersion, recordLabel, "6.1: create revision 5, version 3", s.newestRecord("another"))
 }
 
 // A put of a deleted key or of a new key starts at version 1, with a new create revision. In a transaction, "+k"
@@ -37,14 +37,23 @@ func TestAPutBeginsAGeneration(t *testing.T) {
 
 	s.do("+new")
 	expect(s, ruleVersion, recordLabel, "7.0: create revision 7, version 1", s.newestRecord("new"))
+
+	s.do("+new", "-k", "+k")
+	expect(s, ruleVersion, recordLabel, "8.2: create revision 8, version 1", s.newestRecord("k"))
+
+	// A compaction has left only the tombstone of k, and another key has changed since.
+	m := newModel(txn{"+k"}, txn{"-k"}, txn{"+x"})
+	m.compact(3)
+	s = storedModel(t, m)
+	s.do("+k")
+	expect(s, ruleVersion, recordLabel, "5.0: create revision 5, version 1", s.newestRecord("k"))
+	expect(s, ruleGenerations, generationsLabel, "[[3.0†] [5.0]]", s.Generations([]byte("k")))
 }
 
 // The put at revision 2 has been compacted, but the record at revision 3 still says that it is version 2. The
 // next put must therefore be version 3.
 func TestAGenerationContinuesAfterACompaction(t *testing.T) {
-	m := newModel()
-	m.apply(txn{"+k"})
-	m.apply(txn{"+k"})
+	m := newModel(txn{"+k"}, txn{"+k"})
 	m.compact(3)
 	s := storedModel(t, m)
 	s.Tell(lang.Text{

@@ -38,7 +38,7 @@ var (
 		ZH: "位於C的墓碑要保留：壓縮到revision C之後，從C開始的watch仍然要收到這個刪除事件（final/test/REGRESSIONS.md中的S7；任務6A.2）",
 	})
 	ruleSame = explain.Rule(lang.Text{
-		EN: "one transaction may delete and put the same key: what matters is each individual change, not the transaction as a whole (regression S9; task 6A.2)",
-		ZH: "一個交易可以先刪除一個鍵，再put它：這些變更的main revision相同，但要逐個判斷（final/test/REGRESSIONS.md中的S9；任務6A.2）",
+		EN: "one transaction may delete and put the same key: what matters is each individual change, not the transaction as a whole; a read finds the last one, and a compaction at C keeps all those at C (regression S9; task 6A.2)",
+		ZH: "一個交易可以先刪除一個鍵，再put它：這些變更的main revision相同，但要逐個判斷；讀取以最後一個為準，壓縮到C時，位於C的變更全部保留（final/test/REGRESSIONS.md中的S9；任務6A.2）",
 	})
 )

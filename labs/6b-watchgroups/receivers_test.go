@@ -17,11 +17,16 @@ import (
 func TestSlowReceivers(t *testing.T) {
 	// The seeds earn no points unless the lab's central rules hold, so check those first.
 	TestNoFalseProgress(t)
+	TestEachWatcherGetsItsOwnEvents(t)
+	TestAVictimDoesNotStopOthers(t)
 	TestAVictimRemembersItsRevision(t)
+	TestCatchingUp(t)
 	TestCatchingUpInChunks(t)
+	TestCompactionEndsAWatcher(t)
 	TestRefusedResponsesComeLater(t)
 
 	progressInEachState(t)
+	compactionDuringAPass(t)
 	seeds.Each(6, 3, func(seed uint64, _ int) {
 		rnd := rand.New(rand.NewPCG(seed, 63))
 		c := &receiver{store: stored(t), history: map[int64]string{}}
@@ -58,6 +63,26 @@ func progressInEachState(t *testing.T) {
 	s.sync()
 	s.requestProgress(1)
 	s.expectWatchers(ruleProgress, 1, 0, 0)
+
+	// In a new store, W1 becomes a victim, which must not keep W2 from getting its notification.
+	s = stored(t)
+	s.watch("a", 2)
+	s.watch("b", 2)
+	s.write("+b", "+a!!")
+	s.requestProgress(2)
+	s.expectTaken(ruleProgress, "W2 [+b@2] rev 2", "W2 progress rev 3")
+}
+
+// compactionDuringAPass checks a case of task 6B.3 that depends on deliver. The store is written to while W1 catches
+// up, and the response that ends W1 must carry the new revision.
+func compactionDuringAPass(t *testing.T) {
+	s := stored(t, "+z!", "+a", "+a")
+	s.watch("a", 2)
+	s.sync()
+	s.write("+z")
+	s.compact(4)
+	s.sync()
+	s.expectTaken(ruleCompacted, "W1 compacted at 4 rev 5")
 }
 
 // A receiver acts as the client. It records the history, and how much of it each watcher has received.

@@ -10,8 +10,8 @@ import (
 // by these names.
 var (
 	ruleProgress = explain.Rule(lang.Text{
-		EN: "progress: a synced watcher, even one that starts at the next revision, gets a response with its ID and the hub's revision, if there is room; `h.flush` makes it visible (task 6B.1; book §6.2.2)",
-		ZH: "進度通知：只要放得下，就給synced的watcher發一個回應，填上它的ID和`h.rev`，再呼叫`h.flush`；從下一個revision才開始的watcher也要發（任務6B.1；書中§6.2.2）",
+		EN: "progress: a synced watcher, even one that starts at the next revision, gets a response with its ID and the hub's revision, and `h.flush` makes it visible; a response that does not fit is dropped, and nothing else changes; a request for the whole stream stays pending either way (task 6B.1; book §6.2.2)",
+		ZH: "進度通知：只要放得下，就給synced的watcher發一個回應，填上它的ID和`h.rev`，再呼叫`h.flush`；從下一個revision才開始的watcher也要發；放不下就丟棄，不修改任何狀態；不管是否放得下，都不影響整個stream的進度請求（任務6B.1；書中§6.2.2）",
 	})
 	ruleNoProgress = explain.Rule(lang.Text{
 		EN: "no false progress: there is no progress response for an unsynced watcher, a victim, or a watcher that starts later than the next revision (task 6B.1; book §6.2.2)",
@@ -22,8 +22,8 @@ var (
 		ZH: "flush：往stream裡放回應會鎖住它，沒放進去也一樣；之後必須呼叫`h.flush`，才能解鎖並通知客戶端（本實驗的不變量；書中§6.2.2）",
 	})
 	ruleDeliver = explain.Rule(lang.Text{
-		EN: "new events: each matched watcher gets its part of the transaction exactly once, with its ID and the revision, and afterward `h.matched` is empty (task 6B.2; book §6.2.2)",
-		ZH: "新事件：給`h.matched`中的每個watcher發一個回應，填上屬於它的事件、它的ID和交易的revision；最後清空`h.matched`（任務6B.2；書中§6.2.2）",
+		EN: "new events: each matched watcher gets its part of the transaction exactly once, on its own stream, with its ID and the revision, and afterward `h.matched` is empty (task 6B.2; book §6.2.2)",
+		ZH: "新事件：給`h.matched`中的每個watcher發一個回應，放進它自己的stream，填上屬於它的事件、它的ID和交易的revision；最後清空`h.matched`（任務6B.2；書中§6.2.2）",
 	})
 	rulePrevious = explain.Rule(lang.Text{
 		EN: "previous values: only a watcher with `prevKV` set gets its events from `withPrev` (task 6B.2; book §6.2.2)",
@@ -42,8 +42,8 @@ var (
 		ZH: "更新進度：先用`h.detach`把watcher移出來，再修改`minRev`，而且只能改大；`minRev`已經大於`chunk.end`的watcher要跳過（任務6B.3；書中§6.2.2）",
 	})
 	ruleRefused = explain.Rule(lang.Text{
-		EN: "refused responses: the watcher becomes a victim that still needs the same revision, and it gets the response later, exactly once (task 6B.3; book §6.2.2)",
-		ZH: "回應放不下：watcher成為victim，`minRev`不變；等stream有了空間再補發，不能丟，也不能重複（任務6B.3；書中§6.2.2）",
+		EN: "refused responses: the watcher becomes a victim that still needs the same revision, and it gets the response later, exactly once; the other watchers are still served (task 6B.3; book §6.2.2)",
+		ZH: "回應放不下：watcher成為victim，`minRev`不變；等stream有了空間再補發，不能丟，也不能重複；其餘的watcher照常處理（任務6B.3；書中§6.2.2）",
 	})
 	ruleCompacted = explain.Rule(lang.Text{
 		EN: "compaction: a watcher that is below the compact revision ends with a single response, which carries both that revision and the hub's; its ID stays in use until the response has been taken (task 6B.3; book §6.2.2)",
@@ -54,7 +54,7 @@ var (
 		ZH: "已取消的watcher：如果watcher已經不是unsynced，就不要給它發回應，也不要修改它的進度和分組（任務6B.3；書中§6.2.2）",
 	})
 	ruleAfter = explain.Rule(lang.Text{
-		EN: "after a chunk: pending progress requests are answered, and the pass continues right after the chunk (task 6B.3; book §6.2.2)",
+		EN: "after a chunk: pending progress requests are answered on the stream of every watcher, and the pass continues right after the chunk (task 6B.3; book §6.2.2)",
 		ZH: "處理完一段之後：對這批watcher的stream呼叫`h.progressAll`，並把`h.pass.next`改成`chunk.end+1`（任務6B.3；書中§6.2.2）",
 	})
 	ruleOnce = explain.Rule(lang.Text{

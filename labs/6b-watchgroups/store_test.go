@@ -72,6 +72,7 @@ type store struct {
 	disk   *disk
 	stream mvcc.WatchStream
 	lastID mvcc.WatchID
+	taking lang.Text // the line that the story shows when the receiver takes the responses
 }
 
 // stored opens a store that already holds the given transactions, starting at revision 2.
@@ -101,7 +102,21 @@ func stored(t testing.TB, history ...string) *store {
 	s.WatchableStore, err = mvcc.NewWatchableStore(quiet, s.disk, mvcc.Config{Manual: true})
 	require.NoError(t, err)
 	s.stream = s.NewWatchStream()
+	s.taking = lang.Text{EN: "the receiver takes the responses", ZH: "客戶端取走回應"}
 	return s
+}
+
+// secondStream returns the same store with another stream, whose watchers get the IDs 11, 12 and so on.
+func (s *store) secondStream() *store {
+	s.Tell(lang.Text{
+		EN: "a second stream is opened, whose watchers have IDs from 11 on",
+		ZH: "另一個客戶端打開第二個stream，其中watcher的ID從11開始",
+	})
+	second := *s
+	second.stream = s.NewWatchStream()
+	second.lastID = 10
+	second.taking = lang.Text{EN: "the second stream's receiver takes its responses", ZH: "第二個stream的客戶端取走回應"}
+	return &second
 }
 
 // values maps the suffix of a put to its value. The value for "!" is large enough to end a chunk of history.
@@ -169,7 +184,7 @@ func (s *store) compact(rev int64) {
 
 // responses takes the responses from the stream. It returns nil if the stream has not signaled the receiver.
 func (s *store) responses() (list []mvcc.WatchResponse) {
-	s.Tell(lang.Text{EN: "the receiver takes the responses", ZH: "客戶端取走回應"})
+	s.Tell(s.taking)
 	if len(s.stream.Chan()) == 0 {
 		return nil
 	}
@@ -216,6 +231,18 @@ func (s *store) expectWatchers(rule string, synced, unsynced, victims int) {
 	want := mvcc.WatcherCounts{Synced: synced, Unsynced: unsynced, Victims: victims}
 	label := lang.Text{EN: "watchers", ZH: "各組的watcher數量"}
 	expect(s, rule, label, fmt.Sprintf("%+v", want), fmt.Sprintf("%+v", s.Watchers()))
+}
+
+// expectNext checks the revision that each watcher of the stream needs next, in order of watcher ID. It would block
+// on a stream that was left locked, so call it only after the responses have been taken.
+func (s *store) expectNext(rule string, want ...int64) {
+	s.T.Helper()
+	var got []int64
+	for _, w := range s.Describe(s.stream).Watchers {
+		got = append(got, w.Next)
+	}
+	label := lang.Text{EN: "the next revision of each watcher, by ID", ZH: "各watcher下一個需要的revision（按ID排列）"}
+	expect(s, rule, label, want, got)
 }
 
 // describe formats a response, as in "W1 [+a@2 -a@3] rev 3", "W1 progress rev 3" or "W1 compacted at 2 rev 3".

@@ -19,7 +19,7 @@ type disk struct {
 	begun   int               // the number of transactions that have begun
 	keys    [][]string        // the keys that each finished transaction has deleted
 	records []lease.ID        // the leases whose records have been deleted
-	before  map[string]func() // hooks that run once, before "begin", "delete" or "end"
+	before  map[string]func() // hooks that run once, before "begin", "delete KEY" or "end"
 }
 
 func newDisk(story *explain.Story) *disk { return &disk{Story: story, before: map[string]func(){}} }
@@ -74,7 +74,7 @@ type txn struct {
 }
 
 func (t *txn) DeleteRange(iv interval.Interval) (n, rev int64) {
-	t.disk.reach("delete")
+	t.disk.reach("delete " + string(iv.Begin()))
 	expect(t.disk, ruleTogether, lang.Text{EN: "a single key is deleted", ZH: "一次只刪除一個鍵"}, true, iv.IsPoint())
 	t.keys = append(t.keys, string(iv.Begin()))
 	return 1, 0

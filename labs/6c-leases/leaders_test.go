@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"insideetcd/ch01-intro/support/lang"
@@ -28,6 +29,7 @@ func TestChangingLeaders(t *testing.T) {
 	TestARenewalClearsTheCheckpoint(t)
 	TestALeaderWithoutAQuorumStopsRenewing(t)
 
+	play(t, renewWhileRevoking)
 	seeds.Each(20, 10, func(seed uint64, _ int) {
 		play(t, func(first *member) {
 			c := &clients{
@@ -59,6 +61,27 @@ func TestChangingLeaders(t *testing.T) {
 			}
 		})
 	})
+}
+
+// renewWhileRevoking checks the cases that need the functions of several tasks.
+func renewWhileRevoking(m *member) {
+	m.useCheckpoints()
+	m.promote()
+	m.grant(1, 10)
+
+	// A lease that has been offered stays expired, and a refused renewal does not move its next offer.
+	m.expectOffers(ruleExpired, 10, 1)
+	m.at(11)
+	expect(m, ruleRefuse, resultLabel, waits, m.renew(1))
+	m.expectOffers(ruleRefuse, 12)
+
+	// The revocation wakes up a renewal that is waiting for it.
+	result := make(chan string, 1)
+	go func() { result <- m.renew(1) }()
+	synctest.Wait()
+	expect(m, ruleTogether, errorLabel, nil, m.revoke(1))
+	label := lang.Text{EN: "result of the waiting renewal", ZH: "正在等待的續約得到的結果"}
+	expect(m, ruleTogether, label, lease.ErrLeaseNotFound, <-result)
 }
 
 // clients grants and renews leases at random, and remembers how long each lease was promised to last.
@@ -107,8 +130,7 @@ func (c *clients) step() {
 		next.promote()
 		c.wait()
 		c.renewAt(old, id)
-		c.tell(lang.Text{EN: "%s is demoted", ZH: "%s退位"}, old.name)
-		old.Demote()
+		old.demote()
 	}
 }
 

@@ -36,6 +36,8 @@ type cluster struct {
 
 	confirmations int // the number of calls to ConfirmLeadership
 	proposals     int // the number of checkpoints that have been proposed
+
+	afterProposal func() // if not nil, it runs after the next proposal has been applied
 }
 
 // A member is a lessor that has no background goroutine, so the test decides when it does its work.
@@ -120,6 +122,11 @@ func (m *member) promote() {
 	m.Promote(extend)
 }
 
+func (m *member) demote() {
+	m.tell(lang.Text{EN: "%s is demoted", ZH: "%s退位"}, m.name)
+	m.Demote()
+}
+
 // useCheckpoints enables checkpoints on m.
 func (m *member) useCheckpoints() {
 	m.tell(lang.Text{
@@ -127,6 +134,11 @@ func (m *member) useCheckpoints() {
 		ZH: "%s啟用checkpoint功能，間隔是%v",
 	}, m.name, checkpointInterval)
 	m.SetCheckpointer(func(_ context.Context, r *pb.LeaseCheckpointRequest) error { return m.propose(r) })
+}
+
+func (m *member) disableCheckpoints() {
+	m.tell(lang.Text{EN: "%s turns checkpoints off", ZH: "%s關閉checkpoint功能"}, m.name)
+	m.SetCheckpointer(nil)
 }
 
 // propose applies the checkpoints in r on all members. It fails if m is not the leader.
@@ -137,6 +149,11 @@ func (m *member) propose(r *pb.LeaseCheckpointRequest) error {
 	for _, c := range r.GetCheckpoints() {
 		m.proposals++
 		m.checkpoint(lease.ID(c.ID), c.Remaining_TTL)
+	}
+
+	if call := m.afterProposal; call != nil {
+		m.afterProposal = nil
+		call()
 	}
 	return nil
 }
@@ -193,6 +210,15 @@ func (m *member) expectOffers(rule string, seconds float64, want ...lease.ID) {
 	m.T.Helper()
 	m.at(seconds)
 	expect(m, rule, lang.Text{EN: "offered leases", ZH: "上報的租約"}, want, m.offers())
+}
+
+// expectLogged checks the fields of a lease that may change only through the log.
+func (m *member) expectLogged(rule string, id lease.ID, ttlSeconds, remainingSeconds int64) {
+	m.T.Helper()
+	l := m.Lookup(id)
+	expect(m, rule, lang.Text{EN: "the lease exists", ZH: "租約還在"}, true, l != nil)
+	expect(m, rule, lang.Text{EN: "l.ttl", ZH: "l.ttl的值"}, ttlSeconds, l.TTL)
+	expect(m, rule, lang.Text{EN: "l.remaining", ZH: "l.remaining的值"}, remainingSeconds, l.RemainingTTL)
 }
 
 // expiry returns the second at which a lease expires on a primary.

@@ -5,6 +5,8 @@ import (
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch06-storage/lease"
+
+	"github.com/stretchr/testify/require"
 )
 
 var (
@@ -19,9 +21,9 @@ func TestARenewalCountsFromNow(t *testing.T) {
 		m.useCheckpoints()
 		m.promote()
 		m.grant(1, 60)
-		m.at(6)
+		m.at(6.5)
 		expect(m, ruleRenew, resultLabel, "TTL 60", m.renew(1))
-		expect(m, ruleRenew, expiryLabel, 66, m.expiry(1))
+		expect(m, ruleRenew, expiryLabel, 66.5, m.expiry(1))
 		expect(m, ruleClear, proposalsLabel, 0, m.proposals)
 
 		// The checkpoint interval is 10 seconds, so without the renewal a checkpoint would be due now.
@@ -34,15 +36,21 @@ func TestARenewalCountsFromNow(t *testing.T) {
 			EN: "the clock is set back, so that more than one TTL is left, as after a promotion",
 			ZH: "把時鐘往回撥，讓剩餘時間超過一個TTL，模擬剛成為primary時的情況",
 		})
-		m.renew(1)
-		expect(m, ruleRenew, expiryLabel, 66, m.expiry(1))
+		expect(m, ruleRenew, resultLabel, "TTL 60", m.renew(1))
+		expect(m, ruleRenew, expiryLabel, 66.5, m.expiry(1))
+
+		m.at(15)
+		label = lang.Text{EN: "a checkpoint is due at 15s", ZH: "在第15秒發出checkpoint"}
+		expect(m, ruleRenew, label, true, m.DueCheckpoints() != nil)
 	})
 }
 
-// A renewal is refused on a follower, for an unknown lease, and for a lease that has expired.
+// A renewal is refused on a follower, for an unknown lease, and for a lease that has expired. These checks also
+// apply to the second attempt, which follows the clearing of a checkpoint.
 func TestRefusedRenewals(t *testing.T) {
 	play(t, func(m *member) {
 		follower := m.addMember()
+		follower.useCheckpoints()
 		m.useCheckpoints()
 		m.promote()
 		m.grant(1, 15)
@@ -54,10 +62,44 @@ func TestRefusedRenewals(t *testing.T) {
 		// nor propose to clear its checkpoint.
 		m.at(10)
 		m.checkpoint(1, 5)
+		expect(m, ruleRefuse, resultLabel, lease.ErrNotPrimary, follower.renew(1))
 		m.at(15)
 		expect(m, ruleRefuse, resultLabel, waits, m.renew(1))
+		m.expectLogged(ruleRefuse, 1, 15, 5)
 		expect(m, ruleRefuse, expiryLabel, 15, m.expiry(1))
 		expect(m, ruleRefuse, proposalsLabel, 0, m.proposals)
+
+		m.grant(4, 5)
+		m.checkpoint(4, 5)
+		m.afterProposal = func() {
+			m.at(20)
+			m.tell(lang.Text{EN: "only now is the renewal tried again", ZH: "到這時才重試續約"})
+		}
+		expect(m, ruleRefuse, resultLabel, waits, m.renew(4))
+
+		m.grant(5, 30)
+		m.checkpoint(5, 30)
+		m.afterProposal = m.demote
+		expect(m, ruleRefuse, resultLabel, lease.ErrNotPrimary, m.renew(5))
+	})
+
+	// The lease disappears between the two attempts. Revoke belongs to another task, so the test empties the lessor.
+	play(t, func(m *member) {
+		m.useCheckpoints()
+		m.promote()
+		m.grant(1, 30)
+		m.checkpoint(1, 20)
+		m.afterProposal = func() {
+			m.tell(lang.Text{EN: "lease 1 is removed before the second attempt", ZH: "重試續約之前，租約1被刪除了"})
+			require.NoError(m.T, m.Recover(diskBackend{disk: newDisk(m.Story)}, nil))
+			m.promote()
+		}
+		defer func() {
+			if found := recover(); found != nil {
+				expect(m, ruleRefuse, resultLabel, lease.ErrLeaseNotFound, found)
+			}
+		}()
+		expect(m, ruleRefuse, resultLabel, lease.ErrLeaseNotFound, m.renew(1))
 	})
 }
 
@@ -76,44 +118,96 @@ func TestARenewalClearsTheCheckpoint(t *testing.T) {
 			expect(m, ruleClear, label, proposals, m.proposals)
 		}
 
+		// failToRenew attempts a renewal whose proposal fails.
+		failToRenew := func() {
+			m.tell(lang.Text{EN: "the next proposal will fail", ZH: "下一個提案會失敗"})
+			m.leader = nil
+			expect(m, ruleClear, lang.Text{EN: "the lease is renewed", ZH: "續約成功"}, false, m.renew(1) == "TTL 60")
+			m.leader = m
+		}
+
+		for _, remaining := range []int64{60, 1} {
+			m.checkpoint(1, remaining)
+			renew(1)
+		}
+
+		// A checkpoint that arrives right after the clearing neither stops the renewal nor shortens it.
 		m.at(10)
 		m.checkpoint(1, 50)
+		m.afterProposal = func() { m.checkpoint(1, 40) }
+		renew(1)
+		expect(m, ruleRenew, expiryLabel, 70, m.expiry(1))
+		m.expectLogged(ruleClear, 1, 60, 40)
 		renew(1)
 
 		m.at(20)
-		m.tell(lang.Text{EN: "a checkpoint is sent, but not applied yet", ZH: "發出了一個checkpoint，但還沒套用"})
+		sent := lang.Text{EN: "a checkpoint is sent, but not applied yet", ZH: "發出了一個checkpoint，但還沒套用"}
+		m.tell(sent)
 		m.DueCheckpoints()
+
+		// If the proposal fails, the lease must stay as it was, so the next renewal has to propose again.
+		failToRenew()
+		expect(m, ruleRefuse, expiryLabel, 70, m.expiry(1))
+		m.at(30)
+		label := lang.Text{EN: "the next checkpoint is still due at 30s", ZH: "仍然在第30秒發出下一個checkpoint"}
+		expect(m, ruleRefuse, label, true, m.DueCheckpoints() != nil)
 		renew(1)
 		renew(0)
+		usualReads := m.clockReads // each attempt to renew reads the clock, so more reads mean a second attempt
 
-		m.tell(lang.Text{EN: "S1 turns checkpoints off", ZH: "S1關閉checkpoint功能"})
-		m.SetCheckpointer(nil)
+		m.at(40)
+		m.tell(sent)
+		m.DueCheckpoints()
+		m.disableCheckpoints()
 		m.checkpoint(1, 50)
 		renew(0)
+		label = lang.Text{EN: "renew returns errCheckpointed", ZH: "renew傳回了errCheckpointed"}
+		expect(m, ruleClear, label, false, m.clockReads > usualReads)
 		// Nothing was proposed, so the checkpoint of 50 seconds must still be there.
-		expect(m, ruleClear, lang.Text{EN: "l.remaining", ZH: "l.remaining的值"}, 50, m.Lookup(1).RemainingTTL)
+		m.expectLogged(ruleClear, 1, 60, 50)
+
+		// That renewal has reset l.checkpointSent too, so nothing is left to clear once l.remaining is 0.
+		m.useCheckpoints()
+		m.checkpoint(1, 0)
+		renew(0)
+
+		// A refused renewal must not set l.checkpointSent.
+		m.checkpoint(1, 50)
+		failToRenew()
+		m.checkpoint(1, 0)
+		m.renew(1)
+		label = lang.Text{EN: "proposals since the refusal", ZH: "續約被拒絕之後的提案個數"}
+		expect(m, ruleRefuse, label, 0, m.proposals)
 	})
 }
 
-// A leader that is cut off may rely on its last confirmation for one second, here from second 5 until just before
-// second 6. After that, it must refuse renewals.
+// A leader that is cut off may rely on its last confirmation for one second, here from second 5.5 until just before
+// second 6.5. After that, it must refuse renewals. A lessor that is not the primary needs no confirmation.
 func TestALeaderWithoutAQuorumStopsRenewing(t *testing.T) {
 	play(t, func(m *member) {
 		m.useConfirmations()
 		m.tell(lang.Text{EN: "S1 is not primary", ZH: "S1不是primary"})
 		expect(m, ruleConfirm, resultLabel, lease.ErrNotPrimary, m.renew(1))
 
+		// A primary needs a confirmation even to report that it has no such lease.
 		m.promote()
+		m.renew(1)
+		label := lang.Text{EN: "confirmations", ZH: "確認Leader身分的次數"}
+		expect(m, ruleConfirm, label, 1, m.confirmations)
+
 		m.grant(1, 10)
-		m.at(5)
+		m.at(5.5)
 		expect(m, ruleConfirm, resultLabel, "TTL 10", m.renew(1))
-		expect(m, ruleConfirm, lang.Text{EN: "confirmations", ZH: "確認Leader身分的次數"}, 1, m.confirmations)
+		expect(m, ruleConfirm, label, 2, m.confirmations)
 
 		m.tell(lang.Text{EN: "S1 is cut off", ZH: "S1與其他成員斷開"})
 		m.leader = nil
-		m.at(5.999)
+		m.at(6.499)
 		expect(m, ruleConfirm, resultLabel, "TTL 10", m.renew(1))
-		m.at(6)
+		m.at(6.5)
 		expect(m, ruleConfirm, resultLabel, errNoQuorum, m.renew(1))
+
+		m.demote()
+		expect(m, ruleConfirm, resultLabel, lease.ErrNotPrimary, m.renew(1))
 	})
 }

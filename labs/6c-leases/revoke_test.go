@@ -1,6 +1,7 @@
 package leases
 
 import (
+	"fmt"
 	"testing"
 
 	"insideetcd/ch01-intro/support/lang"
@@ -16,14 +17,15 @@ var (
 )
 
 // Each revocation is one transaction, which deletes the lease's record and its keys in ascending order. The lease
-// must be gone from memory before the transaction ends. Lease 1 has four keys and lease 3 has none. Lease 2 is not
-// revoked, so its key b stays.
+// must be gone from memory before the transaction ends. Lease 1 has four keys and lease -3 has none. Key b belongs to
+// lease 2, so it stays until that lease is revoked. None of the leases has expired, because a client may revoke early.
 func TestKeysAndLeaseAreDeletedTogether(t *testing.T) {
 	play(t, func(m *member) {
+		m.promote()
 		m.grant(1, 10, "d", "a", "e", "c")
 		m.grant(2, 10, "b")
-		m.grant(3, 10)
-		for _, id := range []lease.ID{1, 3} {
+		m.grant(-3, 10)
+		for _, id := range []lease.ID{1, -3} {
 			m.disk.before["end"] = func() {
 				label := lang.Text{EN: "the lease is forgotten before End", ZH: "呼叫End之前，已經刪除了記憶體中的租約"}
 				expect(m, ruleTogether, label, true, m.Lookup(id) == nil)
@@ -32,26 +34,44 @@ func TestKeysAndLeaseAreDeletedTogether(t *testing.T) {
 		}
 
 		expect(m, ruleTogether, deletedKeysLabel, "[[a c d e] []]", m.disk.keys)
-		expect(m, ruleTogether, lang.Text{EN: "deleted records", ZH: "刪除的記錄"}, "[1 3]", m.disk.records)
+		expect(m, ruleTogether, lang.Text{EN: "deleted records", ZH: "刪除的記錄"}, "[1 -3]", m.disk.records)
+
+		m.tell(lang.Text{EN: "lease 2 gets 1,500 more keys", ZH: "租約2又綁定了1500個鍵"})
+		for i := range 1500 {
+			require.NoError(m.T, m.Assign(fmt.Append(nil, i), 2))
+		}
+		expect(m, ruleTogether, errorLabel, nil, m.revoke(2))
+		label := lang.Text{EN: "keys deleted in the next transaction", ZH: "下一個交易刪除的鍵的個數"}
+		expect(m, ruleTogether, label, 1501, len(m.disk.keys[2]))
 	})
 }
 
 // The lease changes while Revoke waits for its transaction to begin. Revoke must act on the lease as it is afterward.
 func TestRevokeSeesChangesBeforeItsTransaction(t *testing.T) {
-	play(t, func(m *member) {
-		m.grant(1, 10, "a", "b")
-		m.disk.before["begin"] = func() {
-			m.tell(lang.Text{
-				EN: "while beginDelete waits, another transaction detaches a and attaches c",
-				ZH: "beginDelete等待期間，另一個交易把鍵a從租約上解綁，又綁定了鍵c",
-			})
-			require.NoError(m.T, m.Assign([]byte("a"), lease.NoLease))
-			require.NoError(m.T, m.Assign([]byte("c"), 1))
-		}
-		expect(m, ruleKeys, errorLabel, nil, m.revoke(1))
-		expect(m, ruleKeys, deletedKeysLabel, "[[b c]]", m.disk.keys)
+	for _, keys := range []struct{ before, after []string }{
+		{before: []string{"a", "b"}, after: []string{"b", "c"}},
+		{before: []string{"a"}},
+		{after: []string{"c"}},
+	} {
+		play(t, func(m *member) {
+			m.grant(1, 10, keys.before...)
+			m.disk.before["begin"] = func() {
+				m.tell(lang.Text{
+					EN: "while beginDelete waits, another transaction changes the lease's keys to %v",
+					ZH: "beginDelete等待期間，另一個交易把租約綁定的鍵改成了%v",
+				}, keys.after)
+				require.NoError(m.T, m.Assign([]byte("a"), lease.NoLease))
+				for _, key := range keys.after {
+					require.NoError(m.T, m.Assign([]byte(key), 1))
+				}
+			}
+			expect(m, ruleKeys, errorLabel, nil, m.revoke(1))
+			expect(m, ruleKeys, deletedKeysLabel, [][]string{keys.after}, m.disk.keys)
+		})
+	}
 
-		m.grant(2, 10)
+	play(t, func(m *member) {
+		m.grant(2, 10, "e")
 		m.disk.before["begin"] = func() {
 			m.tell(lang.Text{
 				EN: "while beginDelete waits, another call revokes the lease",
@@ -61,22 +81,23 @@ func TestRevokeSeesChangesBeforeItsTransaction(t *testing.T) {
 		}
 		expect(m, ruleKeys, errorLabel, lease.ErrLeaseNotFound, m.revoke(2))
 		expect(m, ruleAbort, lockedLabel, false, m.disk.locked)
+		expect(m, ruleAbort, deletedKeysLabel, "[[e]]", m.disk.keys)
 	})
 }
 
-// If deleting a key panics, the panic must reach the caller of Revoke, and the backend must be unlocked. The lease
-// must keep its keys and its record.
+// If deleting the second key panics, the panic must reach the caller of Revoke, and the backend must be unlocked. The
+// lease must keep its keys and its record.
 func TestAFailedRevocationChangesNothing(t *testing.T) {
 	play(t, func(m *member) {
 		const broken = "DeleteRange panics"
 		m.grant(1, 10, "a", "b")
-		m.disk.before["delete"] = func() { panic(broken) }
+		m.disk.before["delete b"] = func() { panic(broken) }
 		defer func() {
 			found := recover()
 			if found != nil && found != broken {
 				panic(found)
 			}
-			m.tell(lang.Text{EN: "DeleteRange panics", ZH: "DeleteRange發生panic"})
+			m.tell(lang.Text{EN: "DeleteRange panics at key b", ZH: "刪除鍵b時，DeleteRange發生panic"})
 			label := lang.Text{EN: "the panic that the caller sees", ZH: "呼叫者看到的panic"}
 			expect(m, ruleAbort, label, broken, found)
 			expect(m, ruleAbort, lockedLabel, false, m.disk.locked)

@@ -22,6 +22,8 @@ func TestRandomChanges(t *testing.T) {
 	TestWhenAVoterMayBeAdded(t)
 	TestWhenALearnerMayBePromoted(t)
 	TestWhichIDsAreValid(t)
+	TestAURLBelongsToOneMember(t)
+	TestEachChangeIsApplied(t)
 	TestARemovalIsRecordedInMemoryAndBothStores(t)
 
 	seeds.Each(20, 10, func(seed uint64, _ int) {

@@ -138,6 +138,15 @@ func (c *cluster) validate(ch change) error {
 func (c *cluster) apply(ch change) (err error) {
 	c.Tell(lang.Text{EN: "apply: %s", ZH: "套用：%s"}, ch.text)
 	call := explain.Go(func() {
+		// The provided methods panic if they are called for the wrong kind of change.
+		defer func() {
+			found := recover()
+			if strings.HasPrefix(fmt.Sprint(found), "membership:") {
+				err = fmt.Errorf("panic: %v", found)
+			} else if found != nil {
+				panic(found)
+			}
+		}()
 		err = c.Apply(ch.ConfChange)
 		c.ID() // blocks if the cluster is still locked
 	})

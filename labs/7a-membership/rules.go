@@ -34,8 +34,8 @@ var (
 		ZH: "移除過的ID不能再用：不管是哪種變更，都要最先檢查這一點（任務7A.3；書中§7.2）",
 	})
 	ruleIDs = explain.Rule(lang.Text{
-		EN: "the ID must suit the change: an addition needs a new ID, a promotion needs a learner, and other changes need an existing member, whether or not it has started; check this before the URLs (task 7A.3; book §7.2)",
-		ZH: "檢查ID：新增的ID不能已經存在，其他變更的ID必須存在，提升的還必須是Learner；這與是否啟動過無關，而且要先於URL檢查（任務7A.3；書中§7.2）",
+		EN: "the ID must suit the change: an addition needs a new ID, a promotion needs a learner, and other changes need an existing member, whether or not it has started; check this before the URLs; IsPromote makes either type of addition a promotion, and is otherwise ignored (task 7A.3; book §7.2)",
+		ZH: "檢查ID：新增的ID不能已經存在，其他變更的ID必須存在，提升的還必須是Learner；這與是否啟動過無關，而且要先於URL檢查；表示新增的兩種Type帶上IsPromote都是提升，其他Type忽略IsPromote（任務7A.3；書中§7.2）",
 	})
 	ruleURLs = explain.Rule(lang.Text{
 		EN: "a URL belongs to one member: an addition or update must not use any URL of another member, but a member may keep its own; check this before the number of learners (task 7A.3; book §7.2)",
@@ -46,20 +46,24 @@ var (
 		ZH: "Learner最多maxLearners個：只有新增Learner時才檢查這一項（任務7A.3；書中§7.2）",
 	})
 	ruleMalformed = explain.Rule(lang.Text{
-		EN: "malformed changes are refused: return the error from decodeContext, or an error that mentions the unknown type (task 7A.3; book §7.2)",
-		ZH: "拒絕格式錯誤的變更：解碼失敗就傳回decodeContext的錯誤；Type未知時，錯誤中要有「unknown type」和它的數值（任務7A.3；書中§7.2）",
+		EN: "malformed changes are refused: first return the error from decodeContext, unwrapped, and then an error that mentions the unknown type and its number; both come before checking whether the member exists (task 7A.3; book §7.2)",
+		ZH: "拒絕格式錯誤的變更：解碼失敗就原樣傳回decodeContext的錯誤；其次，Type未知時，錯誤中要有「unknown type」和它的數值；這兩項都要先於成員是否存在的檢查（任務7A.3；書中§7.2）",
 	})
 	ruleInvariants = explain.Rule(lang.Text{
 		EN: "valid changes: a change is valid if and only if its ID suits it, and it results in neither a shared URL nor a second learner (task 7A.3; book §7.2)",
 		ZH: "有效的變更：ID符合這種變更的要求，而且變更之後URL不重複，Learner不超過一個；滿足這些就必須接受，否則必須拒絕（任務7A.3；書中§7.2）",
 	})
 	ruleApply = explain.Rule(lang.Text{
-		EN: "each change has its method: both types of addition add a member, unless IsPromote is set; the only possible error comes from decodeContext (task 7A.4; book §7.2)",
-		ZH: "每種變更呼叫對應的方法：ConfChangeAddNode和ConfChangeAddLearnerNode都是新增，但IsPromote為true時是提升；只有decodeContext出錯才傳回錯誤（任務7A.4；書中§7.2）",
+		EN: "each change has its method: both types of addition add a member, unless IsPromote is set, which the other types ignore; pass on the member or its RaftAttributes unchanged; the only possible error comes from decodeContext (task 7A.4; book §7.2)",
+		ZH: "每種變更呼叫對應的方法：ConfChangeAddNode和ConfChangeAddLearnerNode都是新增，但IsPromote為true時是提升，其他Type忽略IsPromote；Context中的成員或它的RaftAttributes要原樣傳入；只有decodeContext出錯才傳回錯誤（任務7A.4；書中§7.2）",
 	})
 	rulePlaces = explain.Rule(lang.Text{
 		EN: "a removal reaches three places: the v2 tree, the backend, and memory, where it updates both maps (task 7A.4; book §7.2)",
 		ZH: "移除要改三個地方：v2樹、backend，以及記憶體中的c.members和c.removed（任務7A.4；書中§7.2）",
+	})
+	ruleAtomic = explain.Rule(lang.Text{
+		EN: "no half-finished removal: call c.mu.Lock before changing any of the three places, and unlock only after changing all of them (task 7A.4; book §7.2)",
+		ZH: "移除要一次做完：先用c.mu.Lock加鎖，三個地方全部改完之後才能解鎖（任務7A.4；書中§7.2）",
 	})
 	ruleLock = explain.Rule(lang.Text{
 		EN: "the mutex is locked once: do not call any method of the cluster while holding c.mu, not even c.stores, and unlock it at the end (task 7A.4; book §7.2)",

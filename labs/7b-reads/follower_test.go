@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -51,6 +52,9 @@ type follower struct {
 
 	mu   sync.Mutex
 	hops map[hop.Step][]hop.IDs
+
+	// If slow is set, the read loop takes a millisecond to send each request.
+	slow atomic.Bool
 }
 
 // follow calls play with a follower that knows its leader and has applied index 3.
@@ -71,6 +75,7 @@ func follow(t *testing.T, play func(f *follower)) {
 
 		cfg := f.cluster.Config(dir, "a", "a", "b", "c")
 		cfg.Hop = f.record
+		cfg.ElectionTicks = 9 // a round then times out between two retries, and not at the same time as one
 		cfg.LogFS = simdisk.New(1)
 		cfg.BackendMmapSize = 1 << 20
 		cfg.UnsafeRejoinEmpty = true // the server cannot ask the other members whether it has run before
@@ -98,7 +103,10 @@ type read struct {
 }
 
 // read starts a read, without waiting for its result.
-func (f *follower) read() *read {
+func (f *follower) read() *read { return f.readWith(f.T.Context()) }
+
+// readWith is like read, but derives the read's context from ctx.
+func (f *follower) readWith(ctx context.Context) *read {
 	r := &read{number: len(f.reads) + 1, err: errWaiting}
 	f.reads = append(f.reads, r)
 	f.Tell(lang.Text{
@@ -106,7 +114,7 @@ func (f *follower) read() *read {
 		ZH: "讀請求%d到達，此時成員已套用到索引%d",
 	}, r.number, f.server.AppliedIndex())
 
-	ctx, cancel := context.WithCancel(f.T.Context())
+	ctx, cancel := context.WithCancel(ctx)
 	r.cancel = cancel
 	go func() {
 		err := f.server.LinearizableReadNotify(ctx)
@@ -133,6 +141,11 @@ func (f *follower) answer(request int, index uint64) {
 		ZH: "Leader回應ReadIndex請求%d，給出的索引是%d",
 	}, request, index)
 	id := binary.BigEndian.AppendUint64(nil, f.recorded(hop.Asked)[request-1].Request)
+	f.respond(id, index)
+}
+
+// respond delivers a ReadIndex response whose RequestCtx is id.
+func (f *follower) respond(id []byte, index uint64) {
 	f.receive(raftpb.Message{Type: raftpb.MsgReadIndexResp, Index: index, Entries: []raftpb.Entry{{Data: id}}})
 }
 
@@ -222,8 +235,12 @@ func (f *follower) settle() {
 // record is the hook that the server calls at each step of a request.
 func (f *follower) record(step hop.Step, of hop.IDs) {
 	f.mu.Lock()
-	defer f.mu.Unlock()
 	f.hops[step] = append(f.hops[step], of)
+	f.mu.Unlock()
+
+	if step == hop.Asked && f.slow.Load() {
+		time.Sleep(time.Millisecond)
+	}
 }
 
 // recorded returns the IDs that the server has reported for a step so far.

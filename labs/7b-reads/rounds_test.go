@@ -1,7 +1,10 @@
 package reads
 
 import (
+	"bytes"
 	"context"
+	"errors"
+	"reflect"
 	"testing"
 	"time"
 
@@ -50,20 +53,51 @@ func TestLaterReadsShareTheNextRound(t *testing.T) {
 // arguments of answer are the request's number and the read index. The follower has already applied index 3.
 func TestOnlyAResponseToTheCurrentRoundCounts(t *testing.T) {
 	follow(t, func(f *follower) {
-		a := f.read()
-		f.pass(2 * retryInterval) // the first round sends two retries, which are requests 2 and 3
-		expect(f, ruleTime, requestsLabel, 3, f.requests)
-		f.answer(2, 3)
-		f.expect(ruleAnswer, nil, a)
+		// Each of these rounds sends five requests. The leader responds to the first request of the first round, to
+		// the second request of the second round, and so on.
+		for round := range 5 {
+			r := f.read()
+			f.pass(4 * retryInterval)
+			expect(f, ruleTime, requestsLabel, 5*round+5, f.requests)
+			f.answer(6*round+1, 3)
+			f.expect(ruleAnswer, nil, r)
+		}
 
+		// Read b sends request 26. Other responses do not end its round, change its index, or delay its retry.
 		b := f.read()
-		f.answer(3, 3)
+		f.pass(retryInterval / 2)
+		f.answer(24, 3)
+		f.stray(nil)
+		f.stray(bytes.Repeat([]byte{0xff}, 8))
 		f.expect(ruleAnswer, errWaiting, b)
-		expect(f, ruleAnswer, requestsLabel, 4, f.requests)
-
-		f.answer(4, 3)
+		expect(f, ruleAnswer, requestsLabel, 26, f.requests)
+		f.pass(retryInterval / 2)
+		expect(f, ruleTime, requestsLabel, 27, f.requests)
+		f.answer(23, 9)
+		f.answer(26, 3)
 		f.expect(ruleAnswer, nil, b)
+
+		// A response also counts if it arrives between two calls to awaitAnswer.
+		c := f.read()
+		f.Tell(lang.Text{
+			EN: "from now on, sending a request takes 1ms, and only then is awaitAnswer called",
+			ZH: "從現在起，發出一個ReadIndex請求要花1ms，之後才呼叫awaitAnswer",
+		})
+		f.slow.Store(true)
+		f.pass(retryInterval)
+		f.answer(28, 3)
+		f.pass(time.Millisecond)
+		f.expect(ruleAnswer, nil, c)
 	})
+}
+
+// stray delivers a response that matches none of the follower's requests.
+func (f *follower) stray(id []byte) {
+	f.Tell(lang.Text{
+		EN: "a response arrives whose RequestCtx %v is not from this round",
+		ZH: "收到一個不屬於本輪的回應，它的RequestCtx是%v",
+	}, id)
+	f.respond(id, 3)
 }
 
 // A leader change fails a round that is still waiting for its response, but not one that already has its index.
@@ -85,22 +119,53 @@ func TestALeaderChangeFailsAnUnconfirmedRound(t *testing.T) {
 	})
 }
 
-// A read stops waiting when it is canceled, when its round times out, and when the server stops.
+// A read stops waiting when its context is done, when its round times out, and when the server stops. It does not stop
+// for any other reason.
 func TestEveryWaitEnds(t *testing.T) {
 	follow(t, func(f *follower) {
+		timeout := f.server.Cfg.ReqTimeout()
 		a, b, c := f.read(), f.read(), f.read()
 		f.cancel(b)
 		f.expect(ruleStop, context.Canceled, b)
 
-		f.pass(f.server.Cfg.ReqTimeout() - time.Millisecond)
+		f.Tell(lang.Text{EN: "the contexts of the next two reads expire in 1s", ZH: "接下來兩個讀請求的ctx都在1s後到期"})
+		ctx, cancel := context.WithTimeoutCause(f.T.Context(), time.Second, errors.New("context.Cause(ctx)"))
+		defer cancel()
+		d := f.readWith(ctx)
+		f.pass(time.Second)
+		f.expect(ruleStop, context.DeadlineExceeded, d, f.readWith(ctx))
+
+		f.pass(timeout - time.Second - time.Millisecond)
 		f.expect(ruleTime, errWaiting, a)
-		f.pass(retryInterval)
+		expect(f, ruleTime, requestsLabel, 14, f.requests) // one at the start, and one every 500ms for 6.8s
+		f.stray(nil)
+		f.pass(time.Millisecond)
 		f.expect(ruleTime, etcdserver.ErrTimeout, a)
 
-		// Read c belongs to the second round. That round gets index 4, which is never applied, so c keeps waiting.
-		f.answer(f.requests, 4)
+		// Read c belongs to the second round, which starts although the round's other reads have given up. That
+		// round gets index 4, and c waits for as long as it takes to apply that index.
+		expect(f, ruleShare, requestsLabel, 15, f.requests)
+		f.answer(15, 4)
+		f.pass(2 * timeout)
+		f.expect(ruleApplied, errWaiting, c)
+		f.applyUpTo(4)
+		f.expect(ruleApplied, nil, c)
+
+		// The server stops while a round waits for its response. A read usually notices that by itself, but it may
+		// also get the round's error, so the test looks at both.
+		readers := field(reflect.ValueOf(f.server), "readers")
+		round := field(readers, "next").Addr().MethodByName("Load").Call(nil)[0]
+		e := f.read()
 		f.Tell(lang.Text{EN: "the server stops", ZH: "伺服器停止"})
 		f.stop()
-		f.expect(ruleStop, etcdserver.ErrStopped, c, f.read())
+		label := lang.Text{EN: "error from awaitAnswer", ZH: "awaitAnswer傳回的錯誤"}
+		expect(f, ruleStop, label, etcdserver.ErrStopped, field(round, "err").Interface())
+		f.expect(ruleStop, etcdserver.ErrStopped, e, f.read())
 	})
+}
+
+// field returns an unexported field of the struct that p points to, so that it can be set.
+func field(p reflect.Value, name string) reflect.Value {
+	v := p.Elem().FieldByName(name)
+	return reflect.NewAt(v.Type(), v.Addr().UnsafePointer()).Elem()
 }

@@ -26,8 +26,8 @@ var (
 		ZH: "等下一輪：讀請求只能使用在它到達之後才發起的那一輪，所以迴圈要先給r.next換上新的一輪，再去問Leader（任務7B.2；書中§7.3.3）",
 	})
 	ruleAnswer = explain.Rule(lang.Text{
-		EN: "responses in this round: a response to any of the round's attempts counts; after any other response, keep waiting without sending a new request (task 7B.2)",
-		ZH: "只認本輪的回應：本輪發出的ReadIndex請求，任何一個得到回應都算數；收到其他回應就繼續等，不要因此重發請求（任務7B.2）",
+		EN: "responses in this round: a response to any of the round's attempts counts; ignore any other response and its index, and keep waiting without sending a new request (task 7B.2)",
+		ZH: "只認本輪的回應：本輪發出的ReadIndex請求，任何一個得到回應都算數；其他回應連同它的索引一律忽略，繼續等，不要因此重發請求（任務7B.2）",
 	})
 	ruleLeader = explain.Rule(lang.Text{
 		EN: "leader change: it fails the round that is waiting for a response with ErrLeaderChanged, and does not affect any other round (task 7B.2)",
@@ -38,8 +38,8 @@ var (
 		ZH: "收不到回應：retry觸發時，awaitAnswer傳回0、false和nil，讓呼叫方重發請求；deadline到期時，這一輪以ErrTimeout結束（任務7B.2）",
 	})
 	ruleStop = explain.Rule(lang.Text{
-		EN: "every wait ends: a canceled read returns its context's error; when the server stops, reads return ErrStopped and the loop exits (task 7B.2)",
-		ZH: "不能永遠等下去：讀請求被取消時，傳回ctx.Err()；伺服器停止時，讀請求傳回ErrStopped，讀取迴圈也要退出（任務7B.2）",
+		EN: "every wait ends: a read whose context is done returns ctx.Err(); when the server stops, wait and awaitAnswer return ErrStopped and the loop exits (task 7B.2)",
+		ZH: "不能永遠等下去：讀請求被取消或ctx到期時，傳回ctx.Err()；伺服器停止時，wait和awaitAnswer都傳回ErrStopped，讀取迴圈也要退出（任務7B.2）",
 	})
 	ruleWakeUp = explain.Rule(lang.Text{
 		EN: "no lost wake-up: the loop may consume a signal immediately, so a read that gets its round only after signaling would wait for a round that no signal starts (task 7B.2)",

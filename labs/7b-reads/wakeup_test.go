@@ -57,12 +57,6 @@ func (f *follower) withUnreadableNext(wanted chan struct{}) *etcdserver.EtcdServ
 	return server
 }
 
-// field returns an unexported field of the struct that p points to, so that it can be set.
-func field(p reflect.Value, name string) reflect.Value {
-	v := p.Elem().FieldByName(name)
-	return reflect.NewAt(v.Type(), v.Addr().UnsafePointer()).Elem()
-}
-
 // faults reports whether call panics because it accesses protected memory.
 func faults(call func()) (faulted bool) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))

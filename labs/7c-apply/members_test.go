@@ -33,10 +33,12 @@ func TestMembersAgree(t *testing.T) {
 	})
 
 	// Random runs may miss a bug that loses data or breaks a central rule, so also test for those directly.
+	TestComparesChooseABranch(t)
 	TestComparingAMissingKey(t)
 	TestACompareChecksEveryKeyInItsInterval(t)
 	TestNestedTransactions(t)
 	TestAnEntryOverTheQuotaRaisesTheAlarm(t)
+	TestWhatAlarmsRefuse(t)
 }
 
 // play applies random transactions through a guard that sees a database of the given size, and compares the

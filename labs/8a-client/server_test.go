@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 	"testing"
@@ -29,9 +30,16 @@ type server struct {
 	client    *clientv3.Client
 	failures  []error                // the results of the next calls; later ones succeed
 	delay     time.Duration          // how long each call takes
+	cancels   bool                   // whether the caller cancels each call after a second
 	calls     []string               // the names of the methods that the client has called
 	responses chan *pb.WatchResponse // the responses for the watch stream; nil breaks the stream
 	starts    chan int64             // the start revisions that the client has requested
+	events    int64                  // the number of events sent so far
+
+	timeline  []any     // like calls, but with the length of each pause in between
+	idleSince time.Time // when the client last got a response
+	lastError error     // the error in that response
+	result    error     // what retryUnary last returned
 }
 
 // serve runs a test with a new client and its server, in virtual time.
@@ -44,6 +52,7 @@ func serve(t *testing.T, cfg clientv3.Config, test func(*server)) {
 		}
 		cfg.Endpoints = append(cfg.Endpoints, "http://member.invalid:2379")
 		cfg.DialOptions = []grpc.DialOption{
+			grpc.WithUnaryInterceptor(s.recordResult),
 			grpc.WithChainUnaryInterceptor(s.unary),
 			grpc.WithChainStreamInterceptor(s.open),
 		}
@@ -58,12 +67,33 @@ func serve(t *testing.T, cfg clientv3.Config, test func(*server)) {
 	})
 }
 
+// recordResult runs outside the client's own interceptors, so it sees an error before the client converts it.
+func (s *server) recordResult(
+	ctx context.Context, method string, req, reply any,
+	conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption,
+) error {
+	s.result = invoke(ctx, method, req, reply, conn, options...)
+	s.recordPause()
+	return s.result
+}
+
+// recordPause adds the time since the last response to the timeline, rounded to remove the jitter.
+func (s *server) recordPause() {
+	if d := time.Since(s.idleSince).Round(25 * time.Millisecond); d > 0 {
+		s.timeline = append(s.timeline, d)
+	}
+	s.idleSince = time.Now()
+}
+
 // unary intercepts a unary call. It records the method, and returns the next of s.failures.
 func (s *server) unary(
 	_ context.Context, method string, _, reply any,
 	_ *grpc.ClientConn, _ grpc.UnaryInvoker, _ ...grpc.CallOption,
 ) (err error) {
-	s.calls = append(s.calls, method[strings.LastIndex(method, "/")+1:])
+	s.recordPause()
+	s.calls = append(s.calls, path.Base(method))
+	s.timeline = append(s.timeline, path.Base(method))
+
 	time.Sleep(s.delay)
 	if r, ok := reply.(*pb.AuthenticateResponse); ok {
 		r.Token = "token"
@@ -71,45 +101,51 @@ func (s *server) unary(
 	if len(s.failures) > 0 {
 		err, s.failures = s.failures[0], s.failures[1:]
 	}
+	s.idleSince, s.lastError = time.Now(), err
 	return err
 }
 
 // failing returns n errors with the given code.
 func failing(code codes.Code, n int) []error {
-	return slices.Repeat([]error{status.Error(code, "failed")}, n)
+	return slices.Repeat([]error{status.Error(code, "")}, n)
 }
 
-// codesOf lists the codes of errors, as in "[OK, 7 × Unavailable]".
-func codesOf(errs []error) string {
+// describe lists errors by their codes and messages, as in "[OK, Unavailable (etcdserver: no leader)]".
+func describe(errs []error) string {
 	var words []string
-	for len(errs) > 0 {
-		code, n := status.Code(errs[0]), 1
-		for n < len(errs) && status.Code(errs[n]) == code {
-			n++
-		}
-		word := strings.TrimPrefix(fmt.Sprint(n, " × ", code), "1 × ")
-		words = append(words, word)
-		errs = errs[n:]
+	for _, err := range errs {
+		word := fmt.Sprintf("%v (%s)", status.Code(err), status.Convert(err).Message())
+		words = append(words, strings.TrimSuffix(word, " ()"))
 	}
 	return "[" + strings.Join(words, ", ") + "]"
 }
 
-// call makes a Put or a Range with a timeout of one minute. The server responds with the given failures first.
-// The result lists the calls that the server received and how the call ended, as in "[Range Range] ok".
+// call makes a Range, Put, DeleteRange or Txn with a timeout of one minute. The Txn contains a put. The server
+// responds with the given failures first. The result lists the calls that the server received and how the call
+// ended, as in "[Range Range] ok".
 func (s *server) call(method string, failures ...error) string {
 	s.Tell(lang.Text{
 		EN: "the caller makes a %s; the server will answer %v, then OK",
 		ZH: "呼叫方發起%s；伺服器先依次傳回%v，之後一律傳回OK",
-	}, method, codesOf(failures))
+	}, method, describe(failures))
 	s.calls, s.failures = nil, failures
+	s.timeline, s.idleSince = nil, time.Now()
 
 	op := clientv3.OpGet("k")
-	if method == "Put" {
+	switch method {
+	case "Put":
 		op = clientv3.OpPut("k", "v")
+	case "DeleteRange":
+		op = clientv3.OpDelete("k")
+	case "Txn":
+		op = clientv3.OpTxn(nil, []clientv3.Op{clientv3.OpPut("k", "v")}, nil)
 	}
 
 	ctx, cancel := context.WithTimeout(s.T.Context(), time.Minute)
 	defer cancel()
+	if s.cancels {
+		time.AfterFunc(time.Second, cancel)
+	}
 	if _, err := s.client.Do(ctx, op); err != nil {
 		return fmt.Sprint(s.calls, " error")
 	}
@@ -188,11 +224,15 @@ func (s *server) progressOfAll(header int64) {
 	s.respond(&pb.WatchResponse{WatchId: -1}, header, nil)
 }
 
-// respond adds the header and the events to r, sends it, and waits until the client has handled it.
+// respond adds the header and the events to r, sends it, and waits until the client has handled it. Puts and
+// deletions alternate, and their keys are not sorted. The events are numbered in their Version, which lets reports
+// check the order within a revision.
 func (s *server) respond(r *pb.WatchResponse, header int64, revs []int64) {
-	r.Header = &pb.ResponseHeader{Revision: header}
+	r.Header = &pb.ResponseHeader{Revision: header, RaftTerm: 1}
 	for _, rev := range revs {
-		r.Events = append(r.Events, &mvccpb.Event{Kv: &mvccpb.KeyValue{ModRevision: rev}})
+		s.events++
+		kv := &mvccpb.KeyValue{Key: fmt.Append(nil, "k", s.events%2), ModRevision: rev, Version: s.events}
+		r.Events = append(r.Events, &mvccpb.Event{Type: mvccpb.Event_EventType(s.events % 2), Kv: kv})
 	}
 	s.responses <- r
 	synctest.Wait()
@@ -221,8 +261,15 @@ func reports(w clientv3.WatchChan) string {
 			if !open {
 				return strings.Join(append(all, "closed"), ", ")
 			}
+			if r.Header.GetRaftTerm() == 0 {
+				all = append(all, "not the server's Header")
+			}
+
 			var revs []int64
-			for _, e := range r.Events {
+			for i, e := range r.Events {
+				if i > 0 && e.Kv.Version < r.Events[i-1].Kv.Version {
+					all = append(all, "out of order")
+				}
 				revs = append(revs, e.Kv.ModRevision)
 			}
 			all = append(all, fmt.Sprint(revs, " header ", r.Header.GetRevision()))

@@ -22,7 +22,22 @@ func TestBrokenStreams(t *testing.T) {
 	TestEventsAreReportedOnce(t)
 	TestAWatchResumesAfterItsLastEvent(t)
 	TestFragmentsAreJoined(t)
-	TestAWriteIsSentOnce(t)
+	TestAQuietWatchAdvances(t)
+	checkUncertainWrites(t)
+
+	// A progress notification for all watches must not disturb a response that has only partly arrived, or move the
+	// watch back to its last event.
+	serve(t, clientv3.Config{}, func(s *server) {
+		w := s.watch(3)
+		s.fragment(9, 4)
+		s.progressOfAll(9)
+		s.send(9, 5)
+		explain.Expect(s, ruleAll, reportsLabel, "[] header 9, [4 5] header 9", reports(w))
+
+		s.send(11)
+		s.progressOfAll(14)
+		explain.Expect(s, ruleAll, resumeLabel, 12, s.breakStream())
+	})
 
 	seeds.Each(8, 1, func(seed uint64, _ int) {
 		serve(t, clientv3.Config{}, func(s *server) {

@@ -19,7 +19,11 @@ func TestContention(t *testing.T) {
 	TestNoWriteWithoutAToken(t)
 	TestUnlockOfALostLock(t)
 	TestTryLockTakesOnlyAFreeLock(t)
+	TestTryLockFindsItsOwnKey(t)
+	TestWaitersGetTheLockInOrder(t)
+	TestAWaiterLeavesTheMiddleOfTheQueue(t)
 	TestAWaiterHasLostItsKey(t)
+	TestFailuresWhileWaiting(t)
 
 	seeds.Each(20, 8, func(seed uint64, _ int) {
 		serve(t, func(s *server, a, b, c *user) {
@@ -28,7 +32,12 @@ func TestContention(t *testing.T) {
 			for i := range int64(seed % 4) {
 				users = append(users, s.newUser(0xd+i))
 			}
-			s.play(rand.New(rand.NewPCG(seed, 0)), 50, users...)
+			r := s.play(rand.New(rand.NewPCG(seed, 0)), 50, users...)
+
+			// Only the owner can write, and not a user that is waiting or has unlocked.
+			for _, u := range users {
+				expect(s, ruleFence, executedLabel, slices.Index(r.order, u) == 0, u.write())
+			}
 		})
 	})
 }

@@ -1,6 +1,7 @@
 package lock
 
 import (
+	"context"
 	"testing"
 
 	"insideetcd/ch01-intro/support/lang"
@@ -14,8 +15,10 @@ var executedLabel = lang.Text{EN: "the write is executed", ZH: "是否寫入成�
 func TestAFormerOwnerCannotWrite(t *testing.T) {
 	serve(t, func(s *server, a, b, _ *user) {
 		a.lock()
+		s.put("jobs/ab") // another key in the queue makes no difference, even if its name begins with jobs/a
 		expect(s, ruleFence, executedLabel, true, a.write())
 
+		s.delete("jobs/ab")
 		a.expire()
 		b.lock()
 		expect(s, ruleFence, executedLabel, false, a.write())
@@ -25,8 +28,7 @@ func TestAFormerOwnerCannotWrite(t *testing.T) {
 		s.put("jobs/b")
 		expect(s, ruleFence, executedLabel, true, b.write())
 
-		s.delete("jobs/b")
-		s.put("jobs/b")
+		s.replace("jobs/b")
 		expect(s, ruleFence, executedLabel, false, b.write())
 	})
 }
@@ -41,12 +43,14 @@ func TestNoWriteWithoutAToken(t *testing.T) {
 	})
 }
 
-// Unlock deletes only the owner's key. A second Unlock fails without sending a request. The last argument of a user's
-// expect is its fencing token, or 0 for none.
+// Unlock deletes only the owner's key, even if that key has been overwritten. Without a token, it fails without
+// sending a request. The last argument of a user's expect is its fencing token, or 0 for none.
 func TestUnlockDeletesTheKey(t *testing.T) {
-	serve(t, func(s *server, a, _, _ *user) {
+	serve(t, func(s *server, a, b, c *user) {
 		a.lock()
 		s.put("jobs/b") // created at revision 3
+		s.put("jobs/a")
+		s.step(lang.Text{EN: "a stops renewing its lease", ZH: "a不再續租"}, a.session.Orphan)
 		a.unlock()
 		a.expect(ruleRelease, ok, 0)
 		expect(s, ruleRelease, queueLabel, "[jobs/b@3]", s.queue())
@@ -54,22 +58,47 @@ func TestUnlockDeletesTheKey(t *testing.T) {
 		a.unlock()
 		a.expect(ruleNotHeld, concurrency.ErrLockReleased, 0)
 		expect(s, ruleNotHeld, requestsLabel, 0, s.requests)
+		b.callCanceled("Unlock", b.Unlock)
+		b.expect(ruleNotHeld, concurrency.ErrLockReleased, 0)
+
+		// An election is the caller that needs the header from release. Its key is created at 6 and deleted at 7.
+		e := concurrency.NewElection(c.session, "leader")
+		c.call("Election.Campaign", func(ctx context.Context) error { return e.Campaign(ctx, "") })
+		c.call("Election.Resign", e.Resign)
+		label := lang.Text{EN: "revision of the header that release returns", ZH: "release傳回的header中的revision"}
+		expect(s, ruleReleaseHeader, label, 7, e.Header().GetRevision())
 	})
 }
 
 // Unlock succeeds if the key is already gone, and does not delete a newer key with the same name.
 func TestUnlockOfALostLock(t *testing.T) {
-	serve(t, func(s *server, a, b, _ *user) {
+	serve(t, func(s *server, a, b, c *user) {
 		a.lock()
 		a.expire()
 		a.unlock()
 		a.expect(ruleNotHeld, ok, 0) // a no longer has a fencing token
 
 		b.lock()
-		s.delete("jobs/b")
-		s.put("jobs/b") // created again at revision 6
+		s.replace("jobs/b") // created again at revision 6
 		b.unlock()
 		expect(s, ruleRelease, queueLabel, "[jobs/b@6]", s.queue())
+		b.expect(ruleRelease, ok, 0)
+
+		// The newer key is also safe if it appears during Unlock. Here it is created at revision 10.
+		s.delete("jobs/b")
+		c.lock()
+		s.inject(lang.Text{
+			EN: "jobs/c is replaced right after the next request",
+			ZH: "下一個請求剛執行完，jobs/c就會被刪除並重新創建",
+		}, s.replacing("jobs/c"))
+		c.unlock()
+		expect(s, ruleRelease, queueLabel, "[jobs/c@10]", s.queue())
+
+		// A canceled context is no reason to delete a newer key either.
+		c.lock()
+		s.replace("jobs/c") // created again at revision 12
+		c.callCanceled("Unlock", c.Unlock)
+		expect(s, ruleRelease, queueLabel, "[jobs/c@12]", s.queue())
 	})
 }
 
@@ -79,15 +108,24 @@ func TestUnlockDespiteFailures(t *testing.T) {
 	serve(t, func(s *server, a, b, _ *user) {
 		a.lock()
 		s.inject(lang.Text{EN: "the next request is refused", ZH: "下一個請求會被拒絕"}, refused)
-		a.unlock()
+		a.callCanceled("Unlock", a.Unlock)
 		a.expect(ruleFailedUnlock, errRefused, 2)
 
-		s.inject(lang.Text{EN: "the next response is lost", ZH: "下一個請求會執行，但回應會丟失"}, responseLost)
+		// This call may return either the context's error or the refusal, so only the token is checked.
+		s.inject(lang.Text{
+			EN: "the next request gets no response, and the one after it is refused",
+			ZH: "下一個請求一直得不到回應，再下一個請求會被拒絕",
+		}, unanswered, refused)
+		a.callCanceled("Unlock", a.Unlock)
+		expect(s, ruleFailedUnlock, lang.Text{EN: "the token of a", ZH: "a的token"}, 2, a.FencingToken())
+
+		s.inject(lostText, responseLost)
 		a.unlock()
 		a.expect(ruleFailedUnlock, ok, 0)
 
 		b.lock()
 		b.callCanceled("Unlock", b.Unlock)
 		b.expect(ruleFailedUnlock, ok, 0)
+		expect(s, ruleFailedUnlock, queueLabel, "[]", s.queue())
 	})
 }

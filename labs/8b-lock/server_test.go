@@ -35,12 +35,11 @@ type server struct {
 	grpc.ClientConnInterface // only Invoke is used
 	clientv3.Watcher         // only Watch is used
 
-	store       *model.Store
-	client      *clientv3.Client
-	watches     []*watch
-	beforeWatch func()  // if not nil, this is called before a watch is created
-	faults      []fault // one fault for each of the next requests
-	requests    int     // the number of requests in the last step
+	store    *model.Store
+	client   *clientv3.Client
+	watches  []*watch
+	faults   []fault // one fault for each of the next requests
+	requests int     // the number of requests in the last step
 }
 
 // noRenewals stands in for a client's Lease. It sends nothing, because the store's leases do not expire.
@@ -67,6 +66,14 @@ func responseLost(_ context.Context, execute func() error) error {
 func unanswered(ctx context.Context, _ func() error) error {
 	<-ctx.Done()
 	return ctx.Err()
+}
+
+// replacing returns a fault that executes the request, and then deletes key and creates it again.
+func (s *server) replacing(key string) fault {
+	return func(_ context.Context, execute func() error) error {
+		defer s.replace(key)
+		return execute()
+	}
 }
 
 // serve runs a test in virtual time, with an empty store at revision 1 and three sessions.
@@ -130,10 +137,6 @@ type watch struct {
 
 // Watch creates a watch. Its events are sent later, by notifyOne.
 func (s *server) Watch(ctx context.Context, key string, opts ...clientv3.OpOption) clientv3.WatchChan {
-	if s.beforeWatch != nil {
-		s.beforeWatch()
-	}
-
 	op := clientv3.OpWatch(key, opts...)
 	r := &pb.WatchCreateRequest{Key: op.KeyBytes(), RangeEnd: op.RangeBytes(), StartRevision: op.Rev()}
 	if op.IsFilterPut() {
@@ -190,6 +193,12 @@ func (s *server) put(key string) {
 func (s *server) delete(key string) {
 	s.Tell(lang.Text{EN: "another call deletes %s", ZH: "其他程式直接刪除%s"}, key)
 	must(s.store.DeleteRange(&pb.DeleteRangeRequest{Key: []byte(key)}))
+}
+
+// replace deletes a key and creates it again, which gives it a new create revision.
+func (s *server) replace(key string) {
+	s.delete(key)
+	s.put(key)
 }
 
 // notify takes a step in which nothing happens except that the watches get their events.

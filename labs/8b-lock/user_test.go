@@ -106,3 +106,10 @@ func (u *user) expect(rule string, result any, token int64) {
 	label = explain.Sprintf(lang.Text{EN: "the token of %s", ZH: "%s的token"}, u.name)
 	expect(u.server, rule, label, token, u.FencingToken())
 }
+
+// expectHeader checks the revision in the header that the user has stored.
+func (u *user) expectHeader(rev int64) {
+	u.server.T.Helper()
+	label := explain.Sprintf(lang.Text{EN: "revision of %s's header", ZH: "%s記下的header中的revision"}, u.name)
+	expect(u.server, ruleHeader, label, rev, u.Header().GetRevision())
+}

@@ -51,6 +51,11 @@ func TestSalesSurviveCrashes(t *testing.T) {
 	// The members have all caught up by now, so a stale read would go unnoticed otherwise.
 	s.fallBehind()
 	expect(s, ruleFresh, seatLabel, len(s.sold)+1, s.seat(order("ann", 1), nil))
+	s.behind = false
+
+	// The rounds above never make a read fail, and rarely make an office start over many times.
+	s.repeatOrders()
+	s.sellAfterConflicts()
 }
 
 // A sale serves several customers concurrently. Their calls overlap, but only one request is sent at a time,

@@ -97,6 +97,7 @@ type visit struct {
 	order  office.Order
 	office int // an index into hall.offices
 	faults faults
+	once   bool // whether the customer leaves after an error, instead of retrying
 
 	// pause, if not nil, is called before each request, which is sent only after pause returns.
 	pause func(isWrite bool)
@@ -108,7 +109,10 @@ type visit struct {
 
 type visitKey struct{}
 
-const maxRequests = 100
+const (
+	maxRequests = 100
+	noResult    = -1
+)
 
 var callIsBlocked = lang.Text{
 	EN: "%s has not returned after %v, because this call or a concurrent one is blocked, or is in an endless loop.\n" +
@@ -118,7 +122,7 @@ var callIsBlocked = lang.Text{
 }
 
 // ask calls a method of an office as a customer would, which means that it retries after each error from the
-// cluster. It returns the seat.
+// cluster. It returns the seat, or noResult if the customer leaves after an error.
 func (h *hall) ask(name string, method func(office.Office, context.Context, office.Order) (int, error), v *visit) int {
 	v.name = fmt.Sprintf("%s(%s/%s)", name, v.order.Customer, v.order.ID)
 	if h.overtaking {
@@ -145,6 +149,9 @@ func (h *hall) ask(name string, method func(office.Office, context.Context, offi
 			expected := lang.Text{EN: "no error, because no request has failed", ZH: "沒有請求失敗，所以不傳回錯誤"}
 			h.fail(ruleResponds, expected, err.Error())
 		}
+		if v.once {
+			return noResult
+		}
 		h.settle()
 	}
 }
@@ -155,6 +162,7 @@ func (h *hall) intercept(
 	conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption,
 ) (err error) {
 	v, ok := ctx.Value(visitKey{}).(*visit)
+	ok = ok && ctx.Done() != nil // a context that keeps only the values cannot be canceled
 	expect(h, ruleResponds, lang.Text{EN: "the request uses the given ctx", ZH: "請求使用了傳入的ctx"}, true, ok)
 	read, isRead := request.(*pb.RangeRequest)
 	if v.pause != nil {
@@ -167,7 +175,11 @@ func (h *hall) intercept(
 		h.fail(ruleResponds, expected, v.requests)
 	}
 
-	if isRead && read.Serializable && h.behind {
+	// A transaction that contains only a serializable read can be as stale as that read on its own.
+	if txn, ok := request.(*pb.TxnRequest); ok && len(txn.Success) == 1 && len(txn.Failure) == 0 {
+		read = txn.Success[0].GetRequestRange()
+	}
+	if h.behind && read.GetSerializable() && read.Revision == 0 {
 		read.Revision = 1
 	}
 

@@ -1,6 +1,7 @@
 package tickets
 
 import (
+	"slices"
 	"testing"
 
 	"insideetcd/ch01-intro/support/lang"
@@ -17,18 +18,21 @@ func valueLabel(o office.Order) string {
 	return explain.Sprintf(lang.Text{EN: "value of %s", ZH: "%s的值"}, o.Key())
 }
 
-// Seat returns 0 for the unknown order ann/1, although its key is a prefix of the key of ann/12. Neither a lost
-// response nor a member that is behind may make an order that was sold look unknown.
+// Seat returns 0 for the unknown order ann/1, although its key is a prefix of the key of ann/12. If its request
+// fails, it returns an error. A member that is behind must not make an order that was sold look unknown.
 func TestAnOrderIsLookedUp(t *testing.T) {
 	h := open(t)
+	expect(h, ruleRecord, seatLabel, 0, h.seat(order("ann", 12), nil))
 	_, err := h.members[0].client.Put(t.Context(), order("ann", 12).Key(), "37")
 	require.NoError(t, err)
 	h.Tell(lang.Text{EN: "ann/12 has seat 37", ZH: "ann/12的座位是37"})
 
 	expect(h, ruleRecord, seatLabel, 37, h.seat(order("ann", 12), nil))
 	expect(h, ruleRecord, seatLabel, 0, h.seat(order("ann", 1), nil))
-	// The response to request 1 is lost. If Seat returns an error, h.seat calls it again.
-	expect(h, ruleUnknown, seatLabel, 37, h.seat(order("ann", 12), faults{1: h.loseResponse}))
+
+	v := &visit{order: order("ann", 12), faults: faults{1: h.loseResponse}, once: true}
+	seat := h.ask("Seat", office.Office.Seat, v)
+	expect(h, ruleRecord, lang.Text{EN: "Seat returns an error", ZH: "Seat傳回錯誤"}, true, seat == noResult)
 
 	h.fallBehind()
 	expect(h, ruleFresh, seatLabel, 37, h.seat(order("ann", 12), nil))
@@ -44,7 +48,7 @@ func (h *hall) fallBehind() {
 }
 
 // Each new order gets the next seat, which is stored under the order's key. Repeating an order returns the same
-// seat, and does not use up another.
+// seat, and does not use up another. The limit on requests still holds when more than 100 seats have been sold.
 func TestAnOrderIsSoldOnce(t *testing.T) {
 	h := open(t)
 	expect(h, ruleNext, seatLabel, 1, h.sell(order("ann", 1), nil))
@@ -52,6 +56,37 @@ func TestAnOrderIsSoldOnce(t *testing.T) {
 	expect(h, ruleNext, seatLabel, 2, h.sell(order("bob", 1), nil))
 	expect(h, ruleOnce, seatLabel, 1, h.sell(order("ann", 1), nil))
 	expect(h, ruleNext, seatLabel, 3, h.sell(order("ann", 2), nil))
+
+	// The IDs count down, so that the key of a new order is sometimes a prefix of an existing key.
+	for seat := 4; seat <= 102; seat++ {
+		expect(h, ruleNext, seatLabel, seat, h.sell(order("cy", 103-seat), nil))
+	}
+	h.repeatOrders()
+}
+
+// repeatOrders repeats an order that has a seat, first while a request fails, and then while a member is behind.
+func (h *hall) repeatOrders() {
+	for f := range h.atEachRequest(h.loseRequest) {
+		h.sellTo("ann", 1)
+		expect(h, ruleOnce, seatLabel, 1, h.sell(order("ann", 1), f))
+	}
+
+	// The member catches up eventually, so an office may use stale reads if its transaction checks them.
+	h.Tell(lang.Text{
+		EN: "until request 10, serializable reads reach another member, which has not applied this sale yet",
+		ZH: "在第10個請求之前，serializable讀都發到了另一個成員，它還沒有套用這次寫入",
+	})
+	h.behind = true
+	catchUp := func(send func() error) error {
+		h.behind = false
+		return send()
+	}
+	expect(h, ruleOnce, seatLabel, 1, h.sell(order("ann", 1), faults{10: catchUp}))
+	h.behind = false
+
+	// These orders differ, although their fields look the same when they are joined.
+	expect(h, ruleAlone, seatLabel, 2, h.sell(order("bob", 11), nil))
+	expect(h, ruleAlone, seatLabel, 3, h.sell(order("bob1", 1), nil))
 }
 
 // Each request of ann's sale is delayed in turn, while another office completes a sale. In the first loop, the other
@@ -80,6 +115,26 @@ func TestTwoOfficesSellConcurrently(t *testing.T) {
 		expect(h, ruleOnce, seatLabel, 1, h.sell(order("ann", 1), f))
 		expect(h, ruleNext, seatLabel, 2, h.sell(order("bob", 1), nil))
 	}
+	h.sellAfterConflicts()
+}
+
+// sellAfterConflicts checks that an office is as careful when it starts over as it is on its first attempt. New orders
+// overtake the first requests of ann's sale, and then another office sells her own order.
+func (h *hall) sellAfterConflicts() {
+	for _, conflicts := range []int{2, 3, 4, 36} {
+		h.empty()
+		var taken []int
+		newOrder := h.overtake(func() { taken = append(taken, h.sell(order("bob", len(taken)+1), nil)) })
+		f := faults{conflicts + 1: h.overtake(func() { h.sellTo("ann", 1) })}
+		for n := range conflicts {
+			f[n+1] = newOrder
+		}
+		seat := h.sell(order("ann", 1), f)
+
+		label := lang.Text{EN: "bob has ann's seat too", ZH: "ann的座位也賣給了bob"}
+		expect(h, ruleAlone, label, false, slices.Contains(taken, seat))
+		expect(h, ruleOnce, seatLabel, len(taken)+2, h.sell(order("cy", 1), nil))
+	}
 }
 
 // Each request of ann's sale times out in turn, because either the request or its response is lost. Every iteration
@@ -92,6 +147,20 @@ func TestASaleSurvivesATimeout(t *testing.T) {
 			expect(h, ruleUnknown, seatLabel, 1, h.sell(order("ann", 1), f))
 			expect(h, ruleUnknown, valueLabel(order("ann", 1)), "1", h.stored(order("ann", 1).Key()))
 			expect(h, ruleUnknown, seatLabel, 2, h.sell(order("bob", 1), nil))
+		}
+	}
+
+	// Bob overtakes one request, and all later ones are lost. Sell must give up within the limit on requests, and may
+	// return a seat only if it is stored.
+	for _, overtaken := range []int{1, 2, 3} {
+		h.empty()
+		f := faults{overtaken: h.overtake(func() { h.sellTo("bob", 1) })}
+		for n := overtaken + 1; n <= maxRequests; n++ {
+			f[n] = h.loseRequest
+		}
+		seat := h.ask("Sell", office.Office.Sell, &visit{order: order("ann", 1), faults: f, once: true})
+		if seat != noResult {
+			expect(h, ruleKept, valueLabel(order("ann", 1)), seat, h.stored(order("ann", 1).Key()))
 		}
 	}
 }

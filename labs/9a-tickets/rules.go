@@ -10,8 +10,8 @@ import (
 // by these names.
 var (
 	ruleRecord = explain.Rule(lang.Text{
-		EN: "the record of a sale: an order's key holds its seat number, and an order without a key has seat 0 (task 9A.1)",
-		ZH: "售票記錄：座位號存在訂單的鍵裡；鍵不存在時，Seat傳回0（任務9A.1）",
+		EN: "the record of a sale: an order's key holds its seat number, an order without a key has seat 0, and Seat returns the error if its request fails (task 9A.1)",
+		ZH: "售票記錄：座位號存在訂單的鍵裡；鍵不存在時，Seat傳回0；請求失敗時，Seat傳回錯誤（任務9A.1）",
 	})
 	ruleFresh = explain.Rule(lang.Text{
 		EN: "no stale read: a lookup sees every sale that was acknowledged before it started (book §2.5.2)",
