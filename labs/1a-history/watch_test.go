@@ -93,11 +93,16 @@ func TestAnEventHasThePreviousValue(t *testing.T) {
 	previous("a", 3, false, "none", "none")
 	previous("b", 6, false, "none", "none")
 
+	s = longer(t)
 	s.compact(4)
 	previous("a", 5, true, oldA)
 	previous("b", 4, true, "none", oldB, "none")
+
+	s = longer(t)
 	s.compact(5)
 	previous("b", 6, true, oldB, "none")
+
+	s = longer(t)
 	s.compact(6)
 	previous("b", 6, true, "none", "none")
 
