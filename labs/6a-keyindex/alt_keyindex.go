@@ -6,17 +6,15 @@ package mvcc
 
 import "slices"
 
-// put records a put at rev, and returns the create revision and the version. This version does not use
-// add, and creates a new generation with rev already in it.
+// put records a put at rev, and returns the create revision and the version. This version counts the put
+// before it records it.
 func (ki *keyIndex) put(rev Revision) (created, ver int64) {
 	if ki.isLive() {
-		open := ki.lastGeneration()
-		open.revs = append(open.revs, rev)
-		open.ver++
+		ki.lastGeneration().ver++
 	} else {
-		ki.generations = append(ki.generations, generation{created: rev.Main, ver: 1, revs: []Revision{rev}})
+		ki.generations = append(ki.generations, generation{created: rev.Main, ver: 1})
 	}
-	ki.modified = rev
+	ki.add(rev)
 	return ki.lastGeneration().created, ki.lastGeneration().ver
 }
 
