@@ -95,10 +95,11 @@ func TestUnlockOfALostLock(t *testing.T) {
 		expect(s, ruleRelease, queueLabel, "[jobs/c@10]", s.queue())
 
 		// A canceled context is no reason to delete a newer key either.
+		s.delete("jobs/c")
 		c.lock()
-		s.replace("jobs/c") // created again at revision 12
+		s.replace("jobs/c") // created again at revision 14
 		c.callCanceled("Unlock", c.Unlock)
-		expect(s, ruleRelease, queueLabel, "[jobs/c@12]", s.queue())
+		expect(s, ruleRelease, queueLabel, "[jobs/c@14]", s.queue())
 	})
 }
 
