@@ -1,6 +1,7 @@
 package admission
 
 import (
+	"cmp"
 	"context"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
@@ -21,8 +22,8 @@ type ProposeFunc func(ctx context.Context, id uint64, data []byte) (apply.Result
 //  1. A request that is rejected before it is proposed has changed nothing. That is why the rules
 //     here can be stricter than those of etcd 3.4 (regressions A2, Q1).
 //  2. The entry carries the revision of the auth store at the time of the permission check. If the
-//     auth store has changed by the time the entry is applied, every member rejects the entry, and
-//     this member checks the request again.
+//     entry reads or writes keys, and the auth store has changed by the time it is applied, every
+//     member rejects the entry, and this member checks the request again.
 //  3. A member denies permission only after it has caught up with the leader, because it may not yet
 //     have applied the entry that granted the permission.
 //  4. No entry contains a top-level read of an old revision (regression S10).
@@ -80,19 +81,19 @@ func (c *Control) authorize(ctx context.Context, r *pb.InternalRaftRequest,
 // does those reads now, and leaves them out of the entry. Otherwise prepared is nil.
 func (c *Control) prepare(r *pb.InternalRaftRequest,
 	readsAtRevision bool) (entry *pb.InternalRaftRequest, prepared *apply.PreparedTxn, err error) {
-	switch {
-	case r.Txn == nil:
-		return r, nil, nil
-	case !readsAtRevision:
-		r.Txn = apply.BindToAuthRevision(r.Txn)
+	if r.Txn == nil {
 		return r, nil, nil
 	}
 
-	prepared, err = apply.PrepareTxn(c.State.KV(), c.State.Lessor(), r.Txn)
-	if err != nil {
-		return nil, nil, err
+	proposal := r.Txn
+	if readsAtRevision {
+		prepared, err = apply.PrepareTxn(c.State.KV(), c.State.Lessor(), r.Txn)
+		if err != nil {
+			return nil, nil, err
+		}
+		proposal = prepared.Proposal
 	}
-	return &pb.InternalRaftRequest{Txn: apply.BindToAuthRevision(prepared.Proposal)}, prepared, nil
+	return &pb.InternalRaftRequest{Txn: apply.BindToAuthRevision(proposal, r.Txn)}, prepared, nil
 }
 
 // submit proposes r on behalf of the given user, unless too many entries are waiting to be applied or the
@@ -173,10 +174,11 @@ func (c *Control) complete(r *pb.InternalRaftRequest) error {
 	case r.AuthUserAdd != nil:
 		add := r.AuthUserAdd
 		r.AuthUserAdd = &pb.AuthUserAddRequest{Name: add.Name, Password: add.Password, Options: add.Options}
-		return auth.CheckName(add.Name)
+		return cmp.Or(auth.CheckName(add.Name), auth.CheckNewPassword(add.Password, add.HashedPassword))
 	case r.AuthUserChangePassword != nil:
 		change := r.AuthUserChangePassword
 		r.AuthUserChangePassword = &pb.AuthUserChangePasswordRequest{Name: change.Name, Password: change.Password}
+		return auth.CheckNewPassword(change.Password, change.HashedPassword)
 	case r.AuthRoleAdd != nil:
 		return auth.CheckName(r.AuthRoleAdd.Name)
 	case r.AuthRoleGrantPermission != nil:

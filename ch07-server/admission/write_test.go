@@ -34,6 +34,27 @@ func TestAPermissionCanBeRevokedBeforeTheEntryIsApplied(t *testing.T) {
 	require.Equal(t, "1", m.value("k"), "the permission was revoked before the entry was applied")
 }
 
+// The only write of this transaction is in a branch that the proposal leaves out, because that branch reads an old
+// revision. What remains is a nested read, which is not checked at apply. The entry must be rejected all the same.
+func TestAPreparedTransactionIsBoundToTheAuthRevision(t *testing.T) {
+	m := started(t)
+	m.makeAccounts()
+	m.enableAuth()
+	read := func(revision int64) *pb.RequestOp {
+		r := &pb.RangeRequest{Key: []byte("k"), Revision: revision}
+		return &pb.RequestOp{Request: &pb.RequestOp_RequestRange{RequestRange: r}}
+	}
+	nested := &pb.RequestOp{Request: &pb.RequestOp_RequestTxn{RequestTxn: &pb.TxnRequest{Success: []*pb.RequestOp{read(0)}}}}
+	write := &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: put("k", "1").Put}}
+	txn := &pb.TxnRequest{Success: []*pb.RequestOp{read(1), nested}, Failure: []*pb.RequestOp{read(1), write}}
+
+	require.NoError(t, m.write(m.as("u"), &pb.InternalRaftRequest{Txn: txn}).err)
+	require.Equal(t, "<none>", m.value("k"))
+
+	o := m.write(m.as("u"), &pb.InternalRaftRequest{Txn: txn}, func() { m.forbid("k") })
+	require.ErrorIs(t, o.err, auth.ErrPermissionDenied)
+}
+
 // The lagging member has not yet applied the entry that permits user u to write the key "new". It must catch up
 // instead of refusing the first put, and has no need to catch up for the second.
 func TestAMemberThatLagsBehindCatchesUpBeforeItRefuses(t *testing.T) {
@@ -220,6 +241,20 @@ func TestEtcd34CanApplyEveryEntry(t *testing.T) {
 	o := m.write(m.as(""), &pb.InternalRaftRequest{LeaseGrant: &pb.LeaseGrantRequest{TTL: 10}})
 	require.NoError(t, o.err)
 	require.Positive(t, o.response.(*pb.LeaseGrantResponse).ID, "the member chooses an ID")
+}
+
+// Dropping the hash from these requests would let anyone sign in with the empty password.
+func TestAHashWithoutAPasswordIsRefused(t *testing.T) {
+	m := started(t)
+	m.addUser("u")
+	for _, r := range []*pb.InternalRaftRequest{
+		{AuthUserAdd: &pb.AuthUserAddRequest{Name: "v", HashedPassword: "of 3.5"}},
+		{AuthUserChangePassword: &pb.AuthUserChangePasswordRequest{Name: "u", HashedPassword: "of 3.5"}},
+	} {
+		o := m.write(m.as(""), r)
+		require.ErrorContains(t, o.err, "hashedPassword")
+		require.Empty(t, o.proposed)
+	}
 }
 
 // This member accepts requests of up to 1,000 bytes, and only while at most 5,000 committed entries are waiting

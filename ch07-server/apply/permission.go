@@ -13,8 +13,8 @@ import (
 //
 // It performs exactly the same checks as etcd 3.4, because the members of a mixed cluster must get
 // the same result. The checks that 3.4 misses (regression A2) are made by [Permitted], before the
-// entry is proposed. Their outcome is still valid when the entry is applied, because the header
-// carries the auth revision, and the entry is rejected if any user or role has changed since.
+// entry is proposed. The header carries the auth revision, so the entry is rejected if any user or
+// role has changed since. A lease can gain keys in between, however, and that goes unnoticed.
 type authApplierV3 struct {
 	ApplierV3
 	permission
@@ -160,7 +160,7 @@ func (p permission) leaseKeys(who *auth.Info, id int64) error {
 
 // BindToAuthRevision returns a transaction that is equivalent to r, but whose entry will be rejected
 // if the auth store has changed since the permission check. It returns r itself if r already has that
-// property or contains no writes.
+// property. The original is the client's transaction, from which [PrepareTxn] may have derived r.
 //
 // When etcd 3.4 applies an entry, it compares the entry's auth revision with its own only as part of
 // checking a key, and it does not check the keys in nested transactions. The transaction
@@ -170,15 +170,15 @@ func (p permission) leaseKeys(who *auth.Info, id int64) error {
 // would therefore be executed even after its user's permissions had been revoked, and a lagging
 // member could propose it long after the revocation. The fix relies on two facts: without
 // comparisons the failure branch never runs, and etcd 3.4 checks the keys in that branch anyway.
-// BindToAuthRevision therefore copies one of the writes into the failure branch:
+// BindToAuthRevision therefore copies one of the original's writes into the failure branch:
 //
 //	{success: [txn: {success: [put k]}], failure: [put k]}
-func BindToAuthRevision(r *pb.TxnRequest) *pb.TxnRequest {
+func BindToAuthRevision(r, original *pb.TxnRequest) *pb.TxnRequest {
 	if len(r.Compare) > 0 || slices.ContainsFunc(r.Success, namesKeys) || slices.ContainsFunc(r.Failure, namesKeys) {
 		return r
 	}
 
-	change := firstChange(r)
+	change := firstChange(original)
 	if change == nil {
 		return r
 	}

@@ -305,7 +305,7 @@ func TestATxnIsRefusedIfItsAuthRevisionIsOld(t *testing.T) {
 	now := &auth.Info{Username: "u", Revision: m.authStore.Revision()}
 	before := &auth.Info{Username: "u", Revision: now.Revision - 1}
 	check := func(t rapid.TB, r *pb.TxnRequest) {
-		entry := &pb.InternalRaftRequest{Txn: BindToAuthRevision(r)}
+		entry := &pb.InternalRaftRequest{Txn: BindToAuthRevision(r, r)}
 		if err := p.request(now, entry); err != nil {
 			t.Fatalf("a bound txn must be accepted at the current auth revision: %v became %v: %v", r, entry.Txn, err)
 		}
@@ -339,7 +339,7 @@ func hiddenPut() *pb.TxnRequest {
 func TestATxnBoundToAnAuthRevisionHasTheSameResponse(t *testing.T) {
 	m := newMember(t)
 	r := hiddenPut() // It contains only a nested transaction, which puts w=v.
-	bound := BindToAuthRevision(r)
+	bound := BindToAuthRevision(r, r)
 	require.Len(t, bound.Failure, 1)
 	require.Empty(t, r.Failure, "the client's request must not be modified")
 	res := m.txn(bound)

@@ -378,7 +378,8 @@ var (
 	ErrAuthOldRevision      = errors.New("auth: revision in header is old")
 	ErrInvalidAuthToken     = errors.New("auth: invalid auth token")
 	ErrInvalidAuthMgmt      = errors.New("auth: invalid auth management")
-	ErrNameTooLong          = errors.New("auth: the name of a user or role has more than 32768 bytes") // not in 3.4
+	ErrNameTooLong          = errors.New("auth: the name of a user or role has more than 32768 bytes")       // not in 3.4
+	ErrHashWithoutPassword  = errors.New("auth: hashedPassword is not supported; send the password instead") // not in 3.4
 )
 
 // maxNameBytes is the maximum length of a user or role name. Names are used as database keys, and
@@ -391,6 +392,16 @@ const maxNameBytes = 32768
 func CheckName(name string) error {
 	if len(name) > maxNameBytes {
 		return ErrNameTooLong
+	}
+	return nil
+}
+
+// CheckNewPassword returns ErrHashWithoutPassword if a request has only the hash of a new password. It
+// must be called before the request is proposed, because an etcd 3.4 member ignores the hash, and would
+// let anyone sign in with the empty password.
+func CheckNewPassword(password, hash string) error {
+	if password == "" && hash != "" {
+		return ErrHashWithoutPassword
 	}
 	return nil
 }

@@ -1,6 +1,7 @@
 package etcdserver
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -42,7 +43,7 @@ func (s *EtcdServer) LeaseRenew(ctx context.Context, id lease.ID) (ttl int64, er
 }
 
 // mayRenew returns an error unless the caller may renew the lease. Renewing a lease requires the same
-// permission as revoking it: the caller must be allowed to write all of the lease's keys.
+// permission as revoking it: the caller must be a user who may write all of the lease's keys.
 //
 // The check uses this member's own state. A stream renews its leases one at a time, so if each renewal
 // waited for a quorum, a client with hundreds of leases would lose them (regression A7).
@@ -51,7 +52,9 @@ func (s *EtcdServer) mayRenew(ctx context.Context, id lease.ID) error {
 		return nil
 	}
 	revoke := &pb.InternalRaftRequest{LeaseRevoke: &pb.LeaseRevokeRequest{ID: int64(id)}}
-	return s.allowed(ctx, func(who *auth.Info) error { return s.admission.Permitted(who, revoke) })
+	return s.allowed(ctx, func(who *auth.Info) error {
+		return cmp.Or(s.AuthStore().MustBeUser(who), s.admission.Permitted(who, revoke))
+	})
 }
 
 // RenewHere renews a lease on this member, without checking permissions or forwarding the request.

@@ -61,6 +61,7 @@ var grpcErrors = map[error]error{
 	auth.ErrInvalidAuthToken:     rpctypes.ErrGRPCInvalidAuthToken,
 	auth.ErrInvalidAuthMgmt:      rpctypes.ErrGRPCInvalidAuthMgmt,
 	auth.ErrNameTooLong:          errNameTooLong,
+	auth.ErrHashWithoutPassword:  status.Error(codes.InvalidArgument, auth.ErrHashWithoutPassword.Error()),
 
 	etcdserver.ErrRequestTooLarge: rpctypes.ErrGRPCRequestTooLarge,
 	etcdserver.ErrNoSpace:         rpctypes.ErrGRPCNoSpace,

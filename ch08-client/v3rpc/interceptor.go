@@ -25,6 +25,10 @@ import (
 //  4. While authentication is enabled, the caller must satisfy the method's rule in the mayCall table.
 //  5. A stream is terminated when the server stops.
 //
+// Permission counts as of the moment when the whole request has arrived. The client chooses that moment,
+// and it may be long after the call's headers (regression A8). Rule 4 is therefore checked twice: at the
+// headers, so that the server reads no request from a stranger, and again after the request.
+//
 // A callTimer measures the whole call, including the handler.
 //
 // Each method is wrapped once, when its service is registered, so the cost per call is only a few
@@ -131,12 +135,17 @@ func (g *interceptor) serveUnary(
 
 	request := limit.NewRequest(ctx)
 	defer request.End()
-	decode := func(message any) error {
+	decode := func(message any) (err error) {
 		defer request.Serve()
 		if txn, ok := message.(*pb.TxnRequest); ok {
-			return decodeTxn(dec, txn, g.maxTxnOps)
+			err = decodeTxn(dec, txn, g.maxTxnOps)
+		} else {
+			err = dec(message)
 		}
-		return dec(message)
+		if err != nil {
+			return err
+		}
+		return rules.caller.check(ctx, g.authorizer)
 	}
 	return handle(srv, ctx, decode, nil)
 }
@@ -150,6 +159,7 @@ func (g *interceptor) guardStream(service string, s grpc.StreamDesc) grpc.Stream
 		g.streams.count(stream.Context())
 
 		counted := &countedStream{ServerStream: stream, counters: counters, authorizer: g.authorizer}
+		counted.caller, counted.hasOneRequest = rules.caller, !s.ClientStreams
 		counted.request = limit.NewRequest(stream.Context())
 		defer counted.request.End()
 
@@ -160,7 +170,10 @@ func (g *interceptor) guardStream(service string, s grpc.StreamDesc) grpc.Stream
 
 		err := g.admit(ctx, rules)
 		if err == nil {
-			counted.ctx = g.authorizer.KeepIdentity(ctx)
+			counted.ctx = ctx
+			if !counted.hasOneRequest {
+				counted.ctx = g.authorizer.KeepIdentity(ctx)
+			}
 			err = g.serveStream(srv, handle, counted)
 		}
 		counters.finished(codeOf(err))
@@ -242,6 +255,11 @@ type countedStream struct {
 	authorizer Authorizer
 	request    *limit.Request
 	isServed   bool
+
+	// A stream with one request, such as Snapshot, checks its caller when that request arrives, and keeps the
+	// caller's identity from then on. The handlers of the other streams check each request themselves.
+	hasOneRequest bool
+	caller        caller
 }
 
 func (s *countedStream) Context() context.Context { return s.ctx }
@@ -263,6 +281,12 @@ func (s *countedStream) RecvMsg(m any) error {
 	}
 	s.counters.received.Inc()
 
+	if s.hasOneRequest {
+		if err := s.caller.check(s.ctx, s.authorizer); err != nil {
+			return err
+		}
+		s.ctx = s.authorizer.KeepIdentity(s.ctx)
+	}
 	if !s.isServed && s.authorizer.MustBeUser(s.ctx) == nil {
 		s.isServed = true
 		s.request.Serve()

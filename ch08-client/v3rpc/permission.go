@@ -150,15 +150,16 @@ func tokenOf(ctx context.Context) string {
 }
 
 // commonName returns the common name in the client's verified TLS certificate, or "" if there is none.
-// Calls through the JSON gateway never have a certificate, because they arrive on the server's
-// connection to itself.
+// As in etcd, it also returns "" for a call from a JSON gateway, because the certificate would be the
+// gateway's own.
 func commonName(ctx context.Context) string {
 	p, ok := peer.FromContext(ctx)
 	if !ok {
 		return ""
 	}
-	if info, ok := p.AuthInfo.(credentials.TLSInfo); ok && len(info.State.VerifiedChains) > 0 {
-		return info.State.VerifiedChains[0][0].Subject.CommonName
+	info, _ := p.AuthInfo.(credentials.TLSInfo)
+	if len(info.State.VerifiedChains) == 0 || metadata.ValueFromIncomingContext(ctx, "grpcgateway-accept") != nil {
+		return ""
 	}
-	return ""
+	return info.State.VerifiedChains[0][0].Subject.CommonName
 }

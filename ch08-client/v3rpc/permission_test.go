@@ -2,13 +2,18 @@ package v3rpc
 
 import (
 	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"crypto/x509/pkix"
 	"fmt"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/peer"
 	"google.golang.org/grpc/status"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
@@ -149,6 +154,15 @@ func TestCredentialsOfACall(t *testing.T) {
 	require.Equal(t, "g", token("authorization", "g"), "A3: the JSON gateway sends the token under this name")
 	require.Equal(t, "t", token("authorization", "g", "token", "t"))
 	require.Equal(t, "", auth.CredentialsFrom(withCredentials(context.Background())).Token)
+}
+
+// A gateway in another process presents its own certificate, which must not identify the gateway's clients.
+func TestTheCertificateOfAGatewayIdentifiesNobody(t *testing.T) {
+	root := &x509.Certificate{Subject: pkix.Name{CommonName: "root"}}
+	state := tls.ConnectionState{VerifiedChains: [][]*x509.Certificate{{root}}}
+	client := &peer.Peer{AuthInfo: credentials.TLSInfo{State: state}}
+	require.Equal(t, "root", commonName(peer.NewContext(callContext(), client)))
+	require.Empty(t, commonName(peer.NewContext(callContext("grpcgateway-accept", ""), client)))
 }
 
 // Any caller that the interceptor admits may list the alarms, but the handler lets only root change them. The

@@ -2,13 +2,17 @@ package embed
 
 import (
 	"bufio"
+	"encoding/base64"
 	"encoding/json"
+	"fmt"
 	"io"
 	"log/slog"
+	"net"
 	"net/http"
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
@@ -138,4 +142,96 @@ func TestAV2WatchEndsWithItsPermission(t *testing.T) {
 	event, err = bufio.NewReader(before.Body).ReadString('\n')
 	require.NoError(t, err, "a watch from before authentication was turned on continues")
 	require.Contains(t, event, "public")
+}
+
+// hold sends the headers of a request from a v2 user, and waits until the server asks for the body. The function
+// that it returns sends the body, and returns the status of the response.
+func (w web) hold(user, request, body string) (finish func() int) {
+	conn, err := net.Dial("tcp", w.Clients[0].Addr().String())
+	require.NoError(w.t, err)
+	w.t.Cleanup(func() { _ = conn.Close() })
+	responses := bufio.NewReader(conn)
+	send := func(text string) int {
+		_, err := io.WriteString(conn, text)
+		require.NoError(w.t, err)
+		resp, err := http.ReadResponse(responses, nil)
+		require.NoError(w.t, err)
+		require.NoError(w.t, resp.Body.Close())
+		return resp.StatusCode
+	}
+
+	const headers = "%s HTTP/1.1\r\nHost: localhost\r\nAuthorization: Basic %s\r\n" +
+		"Content-Type: application/json\r\nContent-Length: %d\r\nExpect: 100-continue\r\n\r\n"
+	status := send(fmt.Sprintf(headers, request, base64.StdEncoding.EncodeToString([]byte(user)), len(body)))
+	if status != http.StatusContinue {
+		return func() int { return status }
+	}
+	return func() int { return send(body) }
+}
+
+// A client decides how long after a request's headers its body follows. If the caller loses a right in between,
+// the held request must be refused just like a fresh one. See A8 in final/test/REGRESSIONS.md.
+func TestRegression_A8_AnHTTPRequestIsJudgedWhenItsBodyArrives(t *testing.T) {
+	requests := []struct {
+		request, body string
+		served        int // the status if nothing changes
+	}{
+		{"PUT /v2/keys/k", "-", 201},
+		{"PUT /config/local/log", `{"Level":"ERROR"}`, 204},
+		{"GET /v2/auth/users", "-", 200},
+		{"PUT /v2/auth/users/new", `{"user":"new","password":"p"}`, 201},
+		{"DELETE /v2/auth/roles/reader", "-", 200},
+		{"PUT /v2/members/1", `{"peerURLs":["http://127.0.0.1:1"]}`, 404},
+		{"DELETE /v2/members/1", "-", 404},
+		{"POST /v2/members", `{}`, 400},
+		{"DELETE /v2/auth/enable", "-", 200},
+	}
+
+	for _, change := range []struct {
+		name  string
+		isOff bool // whether authentication is off at first
+		apply func(web)
+	}{
+		{name: "nothing changes"},
+		{name: "authentication is enabled", isOff: true, apply: func(w web) {
+			w.expect(200, "", "PUT /v2/auth/enable", "")
+		}},
+		{name: "the caller is deleted", apply: func(w web) { w.expect(200, "root:p", "DELETE /v2/auth/users/bo", "") }},
+		{name: "the caller is created again", apply: func(w web) {
+			w.expect(200, "root:p", "DELETE /v2/auth/users/bo", "")
+			w.expect(200, "root:p", "PUT /v2/auth/users/bo", `{"user":"bo","password":"new","roles":["root"]}`)
+		}},
+		{name: "the role is revoked", apply: func(w web) {
+			w.expect(200, "root:p", "PUT /v2/auth/users/bo", `{"user":"bo","revoke":["root"]}`)
+		}},
+		{name: "the password is changed", apply: func(w web) {
+			w.expect(200, "root:p", "PUT /v2/auth/users/bo", `{"user":"bo","password":"new"}`)
+		}},
+	} {
+		t.Run(change.name, func(t *testing.T) {
+			w := newWeb(t)
+			w.enableV2()
+			w.expect(200, "root:p", "PUT /v2/auth/users/bo", `{"user":"bo","password":"p","roles":["root"]}`)
+			caller := "bo:p"
+			if change.isOff {
+				w.expect(200, "root:p", "DELETE /v2/auth/enable", "")
+				caller = "stranger:p"
+			}
+
+			var held []func() int
+			for _, r := range requests {
+				held = append(held, w.hold(caller, r.request, r.body))
+			}
+			if change.apply != nil {
+				change.apply(w)
+			}
+			for i, r := range requests {
+				want := r.served
+				if change.apply != nil {
+					want = http.StatusUnauthorized
+				}
+				assert.Equal(t, want, held[i](), "A8: %s", r.request)
+			}
+		})
+	}
 }

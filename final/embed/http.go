@@ -76,8 +76,8 @@ func (e *Etcd) clientHTTP() http.Handler {
 // coming from root. If v3 authentication is on, only the v3 root user counts, because anyone could make
 // themselves the v2 root user while the v2 API is unprotected.
 func (e *Etcd) isRoot(r *http.Request, v2Users *v2auth.Store) bool {
-	if !e.Server.AuthEnabled() {
-		return !e.cfg.EnableV2 || v2Users.MayManage(r)
+	if !e.Server.AuthEnabled() && e.cfg.EnableV2 && !v2Users.MayManage(r) {
+		return false
 	}
 
 	c := auth.Credentials{Token: r.Header.Get("Authorization")}

@@ -82,12 +82,13 @@ var logLevels = map[string]slog.Level{
 // change the level, because raising it would hide the warnings about denied requests.
 func LogLevelHandler(lg *slog.Logger, level *slog.LevelVar, isRoot func(*http.Request) bool) http.Handler {
 	return only(http.MethodPut, func(w http.ResponseWriter, r *http.Request) {
+		// Read the body before checking the caller, because the client decides when it arrives (regression A8).
+		body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxLogLevelBody))
 		if !isRoot(r) {
 			deny(lg, w, r, http.StatusUnauthorized, "Authentication is on: only root may change the log level.")
 			return
 		}
 
-		body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxLogLevelBody))
 		var wanted struct{ Level string }
 		if err != nil || json.Unmarshal(body, &wanted) != nil {
 			refuse(w, "Invalid json body")

@@ -105,14 +105,19 @@ func (s *Store) caller(r *http.Request) (User, error) {
 	if !ok {
 		return User{}, errors.New("the Authorization header does not use basic authentication")
 	}
-	u, err := s.User(name)
-	if err != nil {
-		return User{User: name}, err
+
+	// A hash may have to wait long for a CPU, so look the user up again once the password is proven.
+	for {
+		u, err := s.User(name)
+		switch {
+		case err != nil:
+			return User{User: name}, err
+		case s.passwords.isProven(u.Password, password):
+			return u, nil
+		case !s.passwords.prove(r.Context(), u.Password, password):
+			return User{User: name}, errors.New("wrong password")
+		}
 	}
-	if !s.passwords.match(r.Context(), u.Password, password) {
-		return User{User: name}, errors.New("wrong password")
-	}
-	return u, nil
 }
 
 // commonName returns the common name in the client's certificate, or "" if there is none or

@@ -1,10 +1,8 @@
 package v2auth
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
-	"io"
 	"net/http"
 	"strings"
 
@@ -12,8 +10,8 @@ import (
 	"insideetcd/ch07-server/api/v2http"
 )
 
-// maxBody limits the size of a request body. It is ample for any user or role.
-const maxBody = 1 << 20
+// errNotRoot refuses a caller who lacks the root role.
+var errNotRoot = &Error{Status: http.StatusUnauthorized, Text: "Insufficient credentials"}
 
 // NewHandler returns the handler for the paths under /v2/auth/:
 //
@@ -58,19 +56,16 @@ func (h handler) directory(all, one endpoint) http.HandlerFunc {
 }
 
 func (h handler) serve(w http.ResponseWriter, r *http.Request, do endpoint, name string, methods ...string) {
-	if !v2http.AllowMethod(w, r, methods...) {
+	if !v2http.AllowMethod(w, r, methods...) || !v2http.BufferBody(w, r) {
 		return
 	}
 	isStatusQuery := r.URL.Path == "/v2/auth/enable" && r.Method == http.MethodGet
 	if !isStatusQuery && !h.MayManage(r) {
-		v2http.WriteMessage(w, http.StatusUnauthorized, "Insufficient credentials")
+		h.fail(w, r, errNotRoot)
 		return
 	}
 
 	w.Header().Set("X-Etcd-Cluster-Id", h.server.ClusterID().String())
-	if r.ContentLength != 0 {
-		r.Body = wholeBody(w, r)
-	}
 	status, body, err := do(r, name)
 	switch {
 	case err != nil:
@@ -81,17 +76,6 @@ func (h handler) serve(w http.ResponseWriter, r *http.Request, do endpoint, name
 		w.Header().Set("Content-Type", "application/json")
 		w.WriteHeader(status)
 	}
-}
-
-// wholeBody reads the entire request body up front, before anything is proposed, and returns a
-// reader for it. If the body is too long or cannot be read, the reader returns only part of the body.
-func wholeBody(w http.ResponseWriter, r *http.Request) io.ReadCloser {
-	var body []byte
-	_ = v2http.ReadBody(w, r, func() (err error) {
-		body, err = io.ReadAll(http.MaxBytesReader(w, r.Body, maxBody))
-		return err
-	})
-	return io.NopCloser(bytes.NewReader(body))
 }
 
 // fail writes an error response. The details of an internal error are logged but not sent to the
@@ -173,6 +157,16 @@ func (h handler) putUser(r *http.Request, name string) (status int, body any, er
 	var wanted, stored User
 	if err := readBody(r, &wanted); err != nil {
 		return 0, nil, err
+	}
+
+	if wanted.Password != "" {
+		wanted.Password, err = h.passwords.hash(r.Context(), wanted.Password)
+		if err != nil {
+			return 0, nil, err
+		}
+		if !h.MayManage(r) { // the caller may have lost the role while the hash waited for a CPU
+			return 0, nil, errNotRoot
+		}
 	}
 
 	changes := len(wanted.Grant)+len(wanted.Revoke) > 0

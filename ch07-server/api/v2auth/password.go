@@ -51,14 +51,10 @@ func (p *passwords) hash(ctx context.Context, password string) (hash string, err
 	return hash, err
 }
 
-// match reports whether password matches the stored hash.
-func (p *passwords) match(ctx context.Context, hash, password string) (ok bool) {
-	if p.isProven(hash, password) {
-		return true
-	}
-
+// prove reports whether password matches the stored hash. If it does, isProven reports true afterward.
+func (p *passwords) prove(ctx context.Context, hash, password string) (ok bool) {
 	err := limit.RunBcrypt(ctx, func() {
-		// Check the cache again, in case another request with the same password has just filled it.
+		// Another request with the same password may have filled the cache in the meantime.
 		if p.isProven(hash, password) {
 			ok = true
 			return

@@ -128,19 +128,14 @@ func (s *Store) user(name string) (u User, index uint64, err error) {
 	return u, index, err
 }
 
-// CreateUser adds a user, whose Password must be in plain text. It returns the user as stored, with
-// the password replaced by its hash.
+// CreateUser adds a user, whose Password must be a bcrypt hash. It returns the user as stored.
 func (s *Store) CreateUser(ctx context.Context, u User) (User, error) {
 	if u.Password == "" {
 		return u, refuse(http.StatusBadRequest, "Cannot create user %s with an empty password", u.User)
 	}
-	hash, err := s.passwords.hash(ctx, u.Password)
-	if err != nil {
-		return u, err
-	}
 
-	created := User{User: u.User, Password: hash, Roles: withRoot(u.User, u.Roles)}
-	err = s.create(ctx, userPath(u.User), created)
+	created := User{User: u.User, Password: u.Password, Roles: withRoot(u.User, u.Roles)}
+	err := s.create(ctx, userPath(u.User), created)
 	if v2store.IsCode(err, v2store.EcodeNodeExist) {
 		return u, refuse(http.StatusConflict, "User %s already exists.", u.User)
 	}
@@ -150,18 +145,9 @@ func (s *Store) CreateUser(ctx context.Context, u User) (User, error) {
 	return created, err
 }
 
-// UpdateUser applies change.Grant and change.Revoke to a user's roles, and sets the password unless
-// change.Password is empty. It returns the updated user.
+// UpdateUser applies change.Grant and change.Revoke to a user's roles, and sets the password's hash
+// unless change.Password is empty. It returns the updated user.
 func (s *Store) UpdateUser(ctx context.Context, change User) (merged User, err error) {
-	hash := ""
-	if change.Password != "" {
-		hash, err = s.passwords.hash(ctx, change.Password)
-		if err != nil {
-			return merged, err
-		}
-	}
-	change.Password = hash
-
 	err = s.replace(ctx, userPath(change.User), func() (any, uint64, error) {
 		u, index, err := s.user(change.User)
 		if err == nil {

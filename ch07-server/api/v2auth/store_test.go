@@ -1,11 +1,14 @@
 package v2auth
 
 import (
+	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"net/http"
+	"net/http/httptest"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -183,6 +186,40 @@ func TestACorrectPasswordIsHashedOnce(t *testing.T) {
 		a.store.passwords.remember(string(rune(i)), "p")
 	}
 	require.LessOrEqual(t, len(a.store.passwords.proven), maxProven)
+}
+
+// beforeHash is a context that calls change just before a password is hashed, which is when limit.RunBcrypt
+// calls Err.
+type beforeHash struct {
+	context.Context
+	change func()
+}
+
+func (c beforeHash) Err() error {
+	c.change()
+	return nil
+}
+
+// A client can make its request wait for a hash as long as it likes, by sending many other passwords first. The
+// hash may be that of the caller's password, or that of a new one.
+func TestPermissionIsCheckedAfterAPasswordIsHashed(t *testing.T) {
+	for name, isCached := range map[string]bool{"the caller's password": false, "a new password": true} {
+		t.Run(name, func(t *testing.T) {
+			a := newAPI(t).enabled()
+			a.ask("root:rp", 200, "PUT", "/users/bo", `{"user":"bo","password":"bp","roles":["root"]}`)
+			r := request("bo:bp", "DELETE", "/v2/auth/enable", "")
+			if isCached {
+				a.ask("bo:bp", 200, "GET", "/users", "")
+				r = request("bo:bp", "PUT", "/v2/auth/users/root", `{"user":"root","password":"stolen"}`)
+			}
+
+			deleteCaller := sync.OnceFunc(func() { a.ask("root:rp", 200, "DELETE", "/users/bo", "") })
+			w := httptest.NewRecorder()
+			a.handler.ServeHTTP(w, r.WithContext(beforeHash{t.Context(), deleteCaller}))
+			require.Equal(t, http.StatusUnauthorized, w.Code)
+			a.ask("root:rp", 200, "GET", "/users", "")
+		})
+	}
 }
 
 // The v2 tree may have been damaged by a client of another version, or by someone editing it by hand. Damaged

@@ -1,6 +1,7 @@
 package v2http
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"io"
@@ -150,17 +151,20 @@ func writeBody(w http.ResponseWriter, status int, body []byte) {
 	_, _ = w.Write(body) // an error only means that the client has gone away
 }
 
-// maxBody is the maximum size of a request body. It is net/http's limit for a form, which etcd 3.4
-// also uses.
-const maxBody = 10 << 20
+// maxBufferedBody limits the size of the body that describes a member, a user or a role.
+const maxBufferedBody = 1 << 20
 
-// ReadBody calls read to consume the body of r, and then discards whatever is left. Discarding the
-// rest is necessary because net/http does not notice that a client has disconnected until the whole
-// body has been read.
-func ReadBody(w http.ResponseWriter, r *http.Request, read func() error) error {
-	if err := read(); err != nil || r.ContentLength == 0 {
-		return err
+// BufferBody reads the whole body of r into memory, from where the handler can read it again. If the body
+// is too long or cannot be read, BufferBody responds with status 400 and returns false.
+//
+// A handler must call it before it checks a permission, because the client decides when the body arrives
+// (regression A8).
+func BufferBody(w http.ResponseWriter, r *http.Request) bool {
+	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBufferedBody))
+	if err != nil {
+		WriteMessage(w, http.StatusBadRequest, err.Error())
+		return false
 	}
-	_, err := io.Copy(io.Discard, http.MaxBytesReader(w, r.Body, maxBody))
-	return err
+	r.Body = io.NopCloser(bytes.NewReader(body))
+	return true
 }

@@ -3,6 +3,7 @@ package v2http
 import (
 	"context"
 	"errors"
+	"io"
 	"log/slog"
 	"net/http"
 	"strconv"
@@ -33,7 +34,7 @@ func (h *keysHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	w.Header().Set(clusterIDHeader, h.server.ClusterID().String())
 
-	if err := ReadBody(w, r, r.ParseForm); err != nil {
+	if err := parseForm(w, r); err != nil {
 		writeKeyError(w, v2store.NewError(v2store.EcodeInvalidForm, err.Error(), 0))
 		return
 	}
@@ -65,6 +66,20 @@ func (h *keysHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	h.writeKeyEvent(w, q, e)
 	countDone(q.Method, start)
+}
+
+// maxBody is the maximum size of a request body. It is net/http's limit for a form, which etcd 3.4
+// also uses.
+const maxBody = 10 << 20
+
+// parseForm calls r.ParseForm, and then discards whatever is left of the body. That is necessary because
+// net/http does not notice that a client has disconnected until the whole body has been read.
+func parseForm(w http.ResponseWriter, r *http.Request) error {
+	if err := r.ParseForm(); err != nil || r.ContentLength == 0 {
+		return err
+	}
+	_, err := io.Copy(io.Discard, http.MaxBytesReader(w, r.Body, maxBody))
+	return err
 }
 
 // do executes a read or a write.

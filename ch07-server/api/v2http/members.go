@@ -18,10 +18,6 @@ import (
 	"insideetcd/ch07-server/membership"
 )
 
-// maxMemberBody limits the body of a request to add or update a member. It is ample for any list of
-// peer URLs.
-const maxMemberBody = 1 << 20
-
 // membersHandler serves /v2/members.
 type membersHandler struct {
 	lg     *slog.Logger
@@ -47,7 +43,7 @@ func show(m *membership.Member) member {
 }
 
 func (h *membersHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if !AllowMethod(w, r, "GET", "POST", "DELETE", "PUT") {
+	if !AllowMethod(w, r, "GET", "POST", "DELETE", "PUT") || !BufferBody(w, r) {
 		return
 	}
 	if r.Method != http.MethodGet && !h.guard.MayManage(r) {
@@ -210,7 +206,7 @@ func (h *membersHandler) readPeerURLs(w http.ResponseWriter, r *http.Request) ([
 		return nil, false
 	}
 
-	urls, err := peerURLs(w, r)
+	urls, err := peerURLs(r)
 	if err != nil {
 		WriteMessage(w, http.StatusBadRequest, err.Error())
 		return nil, false
@@ -218,12 +214,8 @@ func (h *membersHandler) readPeerURLs(w http.ResponseWriter, r *http.Request) ([
 	return urls, true
 }
 
-func peerURLs(w http.ResponseWriter, r *http.Request) ([]string, error) {
-	var body []byte
-	err := ReadBody(w, r, func() (err error) {
-		body, err = io.ReadAll(http.MaxBytesReader(w, r.Body, maxMemberBody))
-		return err
-	})
+func peerURLs(r *http.Request) ([]string, error) {
+	body, err := io.ReadAll(r.Body)
 	if err != nil {
 		return nil, err
 	}
