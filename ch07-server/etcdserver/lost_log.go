@@ -10,6 +10,8 @@ import (
 	"strings"
 	"sync"
 
+	"golang.org/x/sync/singleflight"
+
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch01-intro/ids"
 	"insideetcd/ch03-etcdraft/raft"
@@ -66,11 +68,14 @@ func pastOf(self, sender ids.ID, heard map[string]*peerCluster) past {
 	return verdict
 }
 
-// unaskedURLs returns the sender's peer URLs that have not been queried yet. It finds them in heard,
-// which maps each queried URL to its response.
-func unaskedURLs(sender ids.ID, heard map[string]*peerCluster) (urls []string) {
+// unaskedURLs returns the other members' peer URLs that have not been queried yet. It finds them in
+// heard, which maps each queried URL to its response.
+func unaskedURLs(self ids.ID, heard map[string]*peerCluster) (urls []string) {
 	for _, c := range heard {
-		for _, u := range c.urlsOf(sender) {
+		if c == nil {
+			continue
+		}
+		for _, u := range urlsExcept(self, c.members) {
 			if _, asked := heard[u]; !asked && !slices.Contains(urls, u) {
 				urls = append(urls, u)
 			}
@@ -117,7 +122,10 @@ func lostEntriesError(cfg *ServerConfig, c *raft.Contradiction) error {
 //     they could let this member win an election.
 //  2. The check is passed only after the leader's entry is durable, and the client URLs are published
 //     only after that. A new member is therefore never mistaken for one that has lost its log.
+//  3. All waiting messages share one round of queries. A sender that cannot be reached, or a flood of
+//     forged senders, therefore delays any other message by that one round at most.
 type lostLogCheck struct {
+	running context.Context // canceled when the server stops
 	cfg     *ServerConfig
 	self    ids.ID
 	cluster ids.ID
@@ -130,16 +138,17 @@ type lostLogCheck struct {
 
 	warnLostEntries sync.Once // used by raftNode.expectsLostEntries
 
-	asking  chan struct{}   // a semaphore that allows only one round of queries at a time
-	cleared map[uint64]bool // peers that have confirmed that this member is new; guarded by the semaphore
+	rounds  singleflight.Group
+	cleared sync.Map // the IDs of the peers that have confirmed that this member is new
 }
 
 var errPastUnknown = errors.New("it is not known yet whether this member has run before: " +
 	"the sender must be reachable at its peer URL")
 
-func newLostLogCheck(cfg *ServerConfig, self, cluster ids.ID, origin peerhttp.Origin,
+func newLostLogCheck(running context.Context, cfg *ServerConfig, self, cluster ids.ID, origin peerhttp.Origin,
 	urls func() []string, stop func(error)) *lostLogCheck {
 	return &lostLogCheck{
+		running: running,
 		cfg:     cfg,
 		self:    self,
 		cluster: cluster,
@@ -147,8 +156,6 @@ func newLostLogCheck(cfg *ServerConfig, self, cluster ids.ID, origin peerhttp.Or
 		urls:    urls,
 		stop:    stop,
 		passed:  make(chan struct{}),
-		asking:  make(chan struct{}, 1),
-		cleared: map[uint64]bool{},
 	}
 }
 
@@ -185,20 +192,19 @@ func (l *lostLogCheck) admit(ctx context.Context, sender uint64) error {
 	if l.hasPassed() || l.cfg.UnsafeRejoinEmpty {
 		return nil
 	}
+	if _, isCleared := l.cleared.Load(sender); isCleared {
+		return nil
+	}
 
+	var heard map[string]*peerCluster
 	select {
-	case l.asking <- struct{}{}:
-		defer func() { <-l.asking }()
+	case round := <-l.rounds.DoChan("", func() (any, error) { return l.askMembers(), nil }):
+		heard = round.Val.(map[string]*peerCluster)
 	case <-l.passed:
 		return nil
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	if l.cleared[sender] {
-		return nil
-	}
-
-	heard := l.askMembers(ctx, ids.ID(sender))
 	if err := l.checkOrigins(ids.ID(sender), heard); err != nil {
 		return err
 	}
@@ -208,7 +214,7 @@ func (l *lostLogCheck) admit(ctx context.Context, sender uint64) error {
 	case l.hasPassed():
 		// The verdict is out of date, because this member may have just published its client URLs.
 	case verdict == neverRan:
-		l.cleared[sender] = true
+		l.cleared.Store(sender, true)
 	case verdict == hasRun:
 		err := lostLogError(l.cfg, l.self, l.cluster)
 		l.stop(err)
@@ -219,24 +225,24 @@ func (l *lostLogCheck) admit(ctx context.Context, sender uint64) error {
 	return nil
 }
 
-// askMembers asks all known peers for the member list. If their responses reveal further peer URLs
-// for the sender, it queries those URLs too.
-func (l *lostLogCheck) askMembers(ctx context.Context, sender ids.ID) map[string]*peerCluster {
+// askMembers asks all known peers for the member list. If their responses reveal further peer URLs,
+// such as those of a member that was added later, it queries those URLs too.
+func (l *lostLogCheck) askMembers() map[string]*peerCluster {
 	heard := map[string]*peerCluster{}
-	l.askURLs(ctx, l.urls(), heard)
-	l.askURLs(ctx, unaskedURLs(sender, heard), heard)
+	l.askURLs(l.urls(), heard)
+	l.askURLs(unaskedURLs(l.self, heard), heard)
 	return heard
 }
 
 // askURLs queries the given peer URLs concurrently, and records their responses in the heard map.
-func (l *lostLogCheck) askURLs(ctx context.Context, urls []string, heard map[string]*peerCluster) {
+func (l *lostLogCheck) askURLs(urls []string, heard map[string]*peerCluster) {
 	var all sync.WaitGroup
 	var mu sync.Mutex
 	for _, u := range urls {
 		all.Go(func() {
 			// Keep the timeout short. A peer that hangs delays the first message from every other
 			// peer.
-			c, err := askPeer(ctx, l.cfg, l.cfg.peerDialTimeout(), u)
+			c, err := askPeer(l.running, l.cfg, l.cfg.peerDialTimeout(), u)
 			if err == nil && c.id != l.cluster {
 				err = fmt.Errorf("it belongs to cluster %s, not %s", c.id, l.cluster)
 			}

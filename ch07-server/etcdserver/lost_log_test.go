@@ -63,9 +63,9 @@ func TestPeersRevealWhetherAMemberHasRunBefore(t *testing.T) {
 	}
 
 	// Member 1's list reveals the sender's URL, which must be asked next, unless it has been tried already.
-	require.Equal(t, []string{at2}, unaskedURLs(2, map[string]*peerCluster{at1: knows()}),
+	require.Equal(t, []string{at2}, unaskedURLs(3, map[string]*peerCluster{at1: knows()}),
 		"another member may know the URLs of the sender")
-	require.Empty(t, unaskedURLs(2, map[string]*peerCluster{at1: knows(), at2: nil}))
+	require.Empty(t, unaskedURLs(3, map[string]*peerCluster{at1: knows(), at2: nil}))
 }
 
 // A member whose disk was wiped must not vote, or it could elect a leader that lacks an acknowledged write. While
@@ -106,7 +106,7 @@ func TestAWipedMemberDoesNotVote(t *testing.T) {
 // member 3 can be asked, none of its messages may reach Raft.
 func TestEachSenderMustConfirmThatAMemberIsNew(t *testing.T) {
 	m := newManualServer(t, quietConfig(t))
-	m.r.lostLog.cleared[2] = true
+	m.r.lostLog.cleared.Store(uint64(2), true)
 	require.NoError(t, m.r.lostLog.admit(t.Context(), 2))
 
 	for _, kind := range []raftpb.MessageType{raftpb.MsgVote, raftpb.MsgVoteResp, raftpb.MsgApp} {
@@ -464,6 +464,6 @@ func TestASenderWithAnUnknownURLIsAsked(t *testing.T) {
 	known := []string{peerServer(t, "7", members, "3.4.23", "3.4.0")}
 	sender.PeerURLs = []string{peerServer(t, "7", members, "3.4.23", "3.4.0")}
 
-	check := newLostLogCheck(joinConfig(), 3, 7, peerhttp.Origin{}, func() []string { return known }, nil)
+	check := newLostLogCheck(t.Context(), joinConfig(), 3, 7, peerhttp.Origin{}, func() []string { return known }, nil)
 	require.NoError(t, check.admit(t.Context(), 2))
 }

@@ -59,13 +59,19 @@ func (s *EtcdServer) connect(remotes []*membership.Member) error {
 // otherPeers returns the peer URLs of all other known members.
 func (s *EtcdServer) otherPeers(remotes []*membership.Member) []string {
 	urls := otherURLs(s.Cfg.InitialPeerURLsMap, s.Cfg.Name)
-	for _, m := range append(s.Cluster().Members(), remotes...) {
-		if m.ID != s.id {
+	urls = append(urls, urlsExcept(s.id, append(s.Cluster().Members(), remotes...))...)
+	slices.Sort(urls)
+	return slices.Compact(urls)
+}
+
+// urlsExcept returns the peer URLs of all the given members except self.
+func urlsExcept(self ids.ID, members []*membership.Member) (urls []string) {
+	for _, m := range members {
+		if m.ID != self {
 			urls = append(urls, m.PeerURLs...)
 		}
 	}
-	slices.Sort(urls)
-	return slices.Compact(urls)
+	return urls
 }
 
 // HashHere implements [peerhttp.Hasher]. Other members use the hash to compare their data with this

@@ -144,7 +144,7 @@ func (s *EtcdServer) buildRaftNode(b *bootstrapped) *raftNode {
 	sender.hop = s.Cfg.Hop
 
 	peerURLs := func() []string { return s.otherPeers(b.remotes) }
-	lostLog := newLostLogCheck(&s.Cfg, s.id, s.ClusterID(), b.origin, peerURLs, s.fail)
+	lostLog := newLostLogCheck(s.ctx, &s.Cfg, s.id, s.ClusterID(), b.origin, peerURLs, s.fail)
 	return newRaftNode(&s.Cfg, b, sender, lostLog, &s.applied)
 }
 

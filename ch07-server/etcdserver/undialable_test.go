@@ -1,0 +1,88 @@
+package etcdserver
+
+import (
+	"context"
+	"net"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+// withFirewall makes every dial from a member to the peer port of the given host hang, as if its packets were
+// dropped.
+func withFirewall(cfg ServerConfig, host string) ServerConfig {
+	dial := cfg.PeerDial
+	cfg.PeerDial = func(ctx context.Context, network, addr string) (net.Conn, error) {
+		if addr == host+":2380" {
+			<-ctx.Done()
+			return nil, ctx.Err()
+		}
+		return dial(ctx, network, addr)
+	}
+	return cfg
+}
+
+// Nobody can dial m2, which keeps posting messages. Each of them waits for a round of queries, and the other two
+// members must hear each other in spite of that.
+func TestAClusterFormsAlthoughOneFounderCannotBeDialed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cluster := NewInProcess()
+		c := &testCluster{cluster, t, cluster.Network()}
+		defer time.Sleep(5 * time.Second) // see servertest.Cluster.Close
+		defer c.Close()
+
+		var members []*EtcdServer
+		for _, i := range []int{2, 0, 1} {
+			members = append(members, c.start(withFirewall(withoutSnapshots(c.memberConfig(i, 3)), "m2")))
+		}
+		time.Sleep(15 * time.Second)
+		for _, s := range members {
+			require.True(t, isReady(s), "%s must be ready", s.Cfg.Name)
+			put(t, s, "k", "v")
+		}
+	})
+}
+
+func isReady(s *EtcdServer) bool {
+	select {
+	case <-s.ReadyNotify():
+		return true
+	default:
+		return false
+	}
+}
+
+// Anyone who can reach the peer port can make up sender IDs. Their messages must share one round of queries, and
+// must not hold up a sender that has been cleared.
+func TestUnknownSendersShareOneRoundOfQueries(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		defer time.Sleep(5 * time.Second) // let the dials time out
+		cfg := withFirewall(NewInProcess().Config(t.TempDir(), "m0", "m0", "m1"), "m1")
+		s, err := NewServer(cfg)
+		require.NoError(t, err)
+		defer s.Stop()
+
+		var rounds atomic.Int32
+		urls := s.r.lostLog.urls
+		s.r.lostLog.urls = func() []string {
+			rounds.Add(1)
+			return urls()
+		}
+		s.r.lostLog.cleared.Store(uint64(2), true)
+
+		began := time.Now()
+		var senders sync.WaitGroup
+		for id := range uint64(100) {
+			senders.Go(func() { _ = s.r.lostLog.admit(t.Context(), 100+id) })
+		}
+		synctest.Wait()
+		require.NoError(t, s.r.lostLog.admit(t.Context(), 2))
+		require.Zero(t, time.Since(began))
+		senders.Wait()
+		require.EqualValues(t, 1, rounds.Load())
+	})
+}
