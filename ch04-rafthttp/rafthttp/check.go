@@ -243,17 +243,15 @@ func (t *Transport) allowMessage(w http.ResponseWriter, r *http.Request, m *pb.M
 
 // processPosted checks a message from a POST request and passes the message to raft. If the check fails,
 // processPosted writes an error response and returns false. If raft rejects the message, processPosted
-// responds with status 500 and the text in failed, and then aborts the handler by panicking with
+// responds with status 500, and then aborts the handler by panicking with
 // http.ErrAbortHandler.
-func (t *Transport) processPosted(w http.ResponseWriter, r *http.Request, m pb.Message, failed string) bool {
+func (t *Transport) processPosted(w http.ResponseWriter, r *http.Request, m pb.Message) bool {
 	if !t.allowMessage(w, r, &m) {
 		return false
 	}
 
 	if err := t.process(context.WithValue(r.Context(), postedKey{}, true), m); err != nil {
-		t.lg.Log(r.Context(), levelOf(err), "raft rejected a message",
-			"from", ids.ID(m.From), "type", m.Type, "error", err)
-		http.Error(w, failed, http.StatusInternalServerError)
+		t.writeError(w, r, http.StatusInternalServerError, errProcessingMessage, err)
 		_ = http.NewResponseController(w).Flush()
 		// Close the connection, as etcd does, so that other requests do not queue up on it.
 		panic(http.ErrAbortHandler)

@@ -84,7 +84,7 @@ func (h *pipelineHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 
 	h.tr.countReceived(r, len(b))
-	if h.tr.processPosted(w, r, m, errProcessingMessage.Error()) {
+	if h.tr.processPosted(w, r, m) {
 		w.WriteHeader(http.StatusNoContent)
 	}
 }

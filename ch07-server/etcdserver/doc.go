@@ -65,6 +65,7 @@
 //	campaignAsOnlyVoter   1, short-lived    starts an election
 //	advanceElection       1, short-lived    shortens the first election timeout
 //	joinRaft              1, short-lived    checks the data, and publishes this member's client URLs
+//	warnUntilReady        1, short-lived    logs what the member is waiting for
 //	stopOnPeerError       1                 stops the member if its peers say that it was removed
 //	duties.run            4 to 7            queries peers and proposes; others revoke leases
 //	snapshots.save        at most 1         writes one .snap file and its record in the WAL

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"golang.org/x/sync/singleflight"
 
@@ -140,10 +141,18 @@ type lostLogCheck struct {
 
 	rounds  singleflight.Group
 	cleared sync.Map // the IDs of the peers that have confirmed that this member is new
+
+	refusal atomic.Pointer[error] // why the latest message was rejected; see EtcdServer.obstacle
 }
 
-var errPastUnknown = errors.New("it is not known yet whether this member has run before: " +
-	"the sender must be reachable at its peer URL")
+var errPastUnknown = errors.New("the sender has not confirmed that this member has never run. " +
+	"Check the sender's peer URL, any firewall, and that this member's peer certificate allows clientAuth")
+
+// queryResults holds the outcome of one round of queries.
+type queryResults struct {
+	heard    map[string]*peerCluster // the response from each peer URL, or nil if there was none
+	failures []string                // the errors of the other queries, which name their URLs
+}
 
 func newLostLogCheck(running context.Context, cfg *ServerConfig, self, cluster ids.ID, origin peerhttp.Origin,
 	urls func() []string, stop func(error)) *lostLogCheck {
@@ -196,20 +205,21 @@ func (l *lostLogCheck) admit(ctx context.Context, sender uint64) error {
 		return nil
 	}
 
-	var heard map[string]*peerCluster
+	var results *queryResults
 	select {
 	case round := <-l.rounds.DoChan("", func() (any, error) { return l.askMembers(), nil }):
-		heard = round.Val.(map[string]*peerCluster)
+		results = round.Val.(*queryResults)
 	case <-l.passed:
 		return nil
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	if err := l.checkOrigins(ids.ID(sender), heard); err != nil {
+	if err := l.checkOrigins(ids.ID(sender), results.heard); err != nil {
+		l.refusal.Store(&err)
 		return err
 	}
 
-	verdict := pastOf(l.self, ids.ID(sender), heard)
+	verdict := pastOf(l.self, ids.ID(sender), results.heard)
 	switch {
 	case l.hasPassed():
 		// The verdict is out of date, because this member may have just published its client URLs.
@@ -220,22 +230,25 @@ func (l *lostLogCheck) admit(ctx context.Context, sender uint64) error {
 		l.stop(err)
 		return err
 	default:
-		return errPastUnknown
+		err := fmt.Errorf("%w. Failed queries: [%s]", errPastUnknown, strings.Join(results.failures, "; "))
+		l.refusal.Store(&err)
+		return err
 	}
 	return nil
 }
 
 // askMembers asks all known peers for the member list. If their responses reveal further peer URLs,
 // such as those of a member that was added later, it queries those URLs too.
-func (l *lostLogCheck) askMembers() map[string]*peerCluster {
-	heard := map[string]*peerCluster{}
-	l.askURLs(l.urls(), heard)
-	l.askURLs(unaskedURLs(l.self, heard), heard)
-	return heard
+func (l *lostLogCheck) askMembers() *queryResults {
+	results := &queryResults{heard: map[string]*peerCluster{}}
+	l.askURLs(l.urls(), results)
+	l.askURLs(unaskedURLs(l.self, results.heard), results)
+	slices.Sort(results.failures)
+	return results
 }
 
-// askURLs queries the given peer URLs concurrently, and records their responses in the heard map.
-func (l *lostLogCheck) askURLs(urls []string, heard map[string]*peerCluster) {
+// askURLs queries the given peer URLs concurrently, and adds the outcomes to results.
+func (l *lostLogCheck) askURLs(urls []string, results *queryResults) {
 	var all sync.WaitGroup
 	var mu sync.Mutex
 	for _, u := range urls {
@@ -244,16 +257,15 @@ func (l *lostLogCheck) askURLs(urls []string, heard map[string]*peerCluster) {
 			// peer.
 			c, err := askPeer(l.running, l.cfg, l.cfg.peerDialTimeout(), u)
 			if err == nil && c.id != l.cluster {
-				err = fmt.Errorf("it belongs to cluster %s, not %s", c.id, l.cluster)
-			}
-			if err != nil {
-				l.cfg.logger().Debug("a peer does not say whether this member has run before", "peer-url", u, "error", err)
-				c = nil
+				c, err = nil, fmt.Errorf("%s belongs to cluster %s, not %s", u, c.id, l.cluster)
 			}
 
 			mu.Lock()
 			defer mu.Unlock()
-			heard[u] = c
+			results.heard[u] = c
+			if err != nil {
+				results.failures = append(results.failures, err.Error())
+			}
 		})
 	}
 	all.Wait()

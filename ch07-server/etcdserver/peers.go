@@ -21,7 +21,8 @@ import (
 var ErrRemoved = errors.New("etcdserver: the member has been permanently removed from the cluster")
 
 // connect starts the transport and adds the known members to it. If this member is joining a
-// cluster, remotes lists the existing members, which are not in this member's own list yet.
+// cluster, remotes lists the existing members, which are not in this member's own list yet. As in etcd,
+// they become peers immediately, so this member receives the log even if nobody can dial it.
 func (s *EtcdServer) connect(remotes []*membership.Member) error {
 	s.selfStats = stats.NewServerStats(s.Cfg.Name, s.id.String())
 	s.peerStats = stats.NewLeaderStats(s.id.String())
@@ -50,7 +51,7 @@ func (s *EtcdServer) connect(remotes []*membership.Member) error {
 		s.transport = s.Cfg.WrapTransport(t)
 	}
 	for _, m := range remotes {
-		t.AddRemote(m.ID, m.PeerURLs)
+		t.AddPeer(m.ID, m.PeerURLs)
 	}
 	s.connectMembers()
 	return nil

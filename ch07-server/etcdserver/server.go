@@ -161,6 +161,7 @@ func (s *EtcdServer) Start() {
 		s.goAttach(s.readers.linearizableReadLoop)
 		s.goAttach(func() { s.r.campaignAsOnlyVoter(s.ctx, s) })
 		s.goAttach(s.joinRaft)
+		s.goAttach(s.warnUntilReady)
 		s.goAttach(s.warnOfOtherCluster)
 		s.goAttach(s.stopOnPeerError)
 		s.goAttach(func() { s.duties.run(s.ctx) })
@@ -188,6 +189,36 @@ func (s *EtcdServer) joinRaft() {
 		s.goAttach(func() { s.r.advanceElection(s.ctx, s.transport.ActivePeers) })
 	}
 	s.publish()
+}
+
+// warnUntilReady logs what this member is waiting for, once per request timeout, until the member is ready.
+func (s *EtcdServer) warnUntilReady() {
+	for {
+		select {
+		case <-time.After(s.Cfg.ReqTimeout()):
+			s.lg.Warn("this member is not ready yet", "reason", s.obstacle())
+		case <-s.readych:
+			return
+		case <-s.ctx.Done():
+			return
+		}
+	}
+}
+
+// obstacle describes what keeps this member from becoming ready.
+func (s *EtcdServer) obstacle() string {
+	refusal := s.r.lostLog.refusal.Swap(nil)
+	switch {
+	case s.AppliedIndex() < s.r.startCommit:
+		return "it is still replaying its log"
+	case s.r.checking.Load():
+		return "the initial corruption check is still running"
+	case s.Leader() != 0:
+		return "it is waiting for entries from the leader, " + s.Leader().String()
+	case refusal != nil:
+		return (*refusal).Error()
+	}
+	return "it has not heard from a leader: check that a majority of the members is running and can be reached"
 }
 
 // purgeFile deletes old log segments and snapshots until the server stops. If that fails, the data

@@ -1,8 +1,13 @@
 package etcdserver
 
 import (
+	"bytes"
 	"context"
+	"errors"
+	"log/slog"
 	"net"
+	"regexp"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -10,6 +15,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"insideetcd/ch07-server/membership"
 )
 
 // withFirewall makes every dial from a member to the peer port of the given host hang, as if its packets were
@@ -45,6 +52,60 @@ func TestAClusterFormsAlthoughOneFounderCannotBeDialed(t *testing.T) {
 			put(t, s, "k", "v")
 		}
 	})
+}
+
+// The second member of a cluster can dial the first, but not the other way around. It has to open the streams over
+// which it receives the log. Until it does, the cluster has no majority.
+func TestAMemberThatCannotBeDialedJoins(t *testing.T) {
+	behindFirewall := func(cfg ServerConfig) ServerConfig { return withFirewall(withoutSnapshots(cfg), "m1") }
+	inClusterOf(t, 1, behindFirewall, func(t *testing.T, c *testCluster, members []*EtcdServer) {
+		time.Sleep(time.Second) // the leader sets the cluster version
+		cfg := c.memberConfig(1, 2)
+		cfg.NewCluster = false
+		_, err := members[0].AddMember(t.Context(), *membership.NewMember("", cfg.PeerURLs, "", nil))
+		require.NoError(t, err)
+
+		added := c.start(cfg)
+		time.Sleep(15 * time.Second)
+		require.True(t, isReady(added))
+		put(t, members[0], "k", "v")
+	})
+}
+
+// A member that is not ready has to say why, repeatedly, but not for every message that it rejects.
+func TestAMemberSaysWhatItIsWaitingFor(t *testing.T) {
+	for _, tc := range []struct {
+		name   string
+		others []int // the members that start, in addition to m0
+		want   string
+	}{
+		{"it is alone", nil, "a leader"},
+		{"it cannot dial", []int{1, 2}, `http://m1:2380/members.*no route`},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			var logged bytes.Buffer
+			synctest.Test(t, func(t *testing.T) {
+				cluster := NewInProcess()
+				c := &testCluster{cluster, t, cluster.Network()}
+				defer time.Sleep(5 * time.Second) // see servertest.Cluster.Close
+				defer c.Close()
+
+				cfg := c.memberConfig(0, 3)
+				cfg.Logger = slog.New(slog.NewTextHandler(&logged, &slog.HandlerOptions{Level: slog.LevelWarn}))
+				cfg.PeerDial = func(context.Context, string, string) (net.Conn, error) { return nil, errors.New("no route") }
+				s := c.start(cfg)
+				for _, i := range tc.others {
+					c.start(c.memberConfig(i, 3))
+				}
+				time.Sleep(30 * time.Second)
+				require.False(t, isReady(s))
+			})
+
+			warnings := regexp.MustCompile("not ready.*"+tc.want).FindAllString(logged.String(), -1)
+			require.Len(t, warnings, 4, logged.String())
+			require.Less(t, strings.Count(logged.String(), "\n"), 25, logged.String())
+		})
+	}
 }
 
 func isReady(s *EtcdServer) bool {
