@@ -72,8 +72,7 @@ func TestLeadershipIsConfirmedOncePerExtend(t *testing.T) {
 		m.Demote()
 		m.Promote(time.Second)
 		require.NoError(t, m.renew(1))
-		require.Equal(t, asked+1, q.asked,
-			"after a new election, leases granted by other leaders must be applied first")
+		require.Equal(t, asked+1, q.asked, "a new term needs a new confirmation")
 	})
 }
 

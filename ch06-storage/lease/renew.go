@@ -136,7 +136,7 @@ func (s *lessor) Demote() {
 // lost the leadership, and may succeed if it has just become the leader. The caller must hold mu.
 func (s *lessor) changeTerm() {
 	s.endTerm()
-	// Make the next renewal confirm the leadership, which also waits for other leaders' entries to be applied.
+	// A confirmation is valid only in its own term.
 	s.confirmedUntil = time.Time{}
 	for id, waiting := range s.waiting {
 		close(waiting)
@@ -148,9 +148,8 @@ func (s *lessor) changeTerm() {
 // because a leader that was paused or cut off believes that it is in charge until it hears from its
 // successor. The server implements this interface with Raft.
 type Leadership interface {
-	// ConfirmLeadership returns nil once a quorum has confirmed that this member is the leader,
-	// and everything committed up to that point has been applied. A confirmation from before the
-	// call does not count. The method must return promptly when ctx is done.
+	// ConfirmLeadership returns nil once a quorum has confirmed that this member is the leader. A
+	// confirmation from before the call does not count. The method must return promptly when ctx is done.
 	ConfirmLeadership(ctx context.Context) error
 }
 

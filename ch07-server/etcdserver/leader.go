@@ -3,6 +3,7 @@ package etcdserver
 import (
 	"cmp"
 	"context"
+	"encoding/binary"
 	"errors"
 	"log/slog"
 	"sync"
@@ -229,6 +230,9 @@ func (d *duties) revokeNow(id lease.ID) {
 func (d *duties) revokeExpired(ctx context.Context, id lease.ID) {
 	// Read the term first, so that revokeInTerm fails if the term changes during the confirmation.
 	term := d.server.Term()
+	if d.server.awaitLease(ctx, id) != nil { // a client may have revoked the lease, and granted it again
+		return // the lessor will report the lease again
+	}
 	expired, err := d.lessor.ConfirmExpired(ctx, id)
 	if err == nil && !expired {
 		return
@@ -257,9 +261,14 @@ func (d *duties) revokeInTerm(ctx context.Context, term uint64, id lease.ID) err
 }
 
 // ConfirmLeadership implements [lease.Leadership]. It returns nil once a quorum has confirmed that
-// this member is the leader, and all entries committed up to that point have been applied.
+// this member is the leader.
+//
+// It sends a ReadIndex request of its own, because the read loop also waits for entries to be applied.
+// On a slow disk, that can take longer than a confirmation is valid.
 func (d *duties) ConfirmLeadership(ctx context.Context) error {
-	if err := d.server.LinearizableReadNotify(ctx); err != nil {
+	s, id := d.server, d.server.callers.ids.Next()
+	ask := func() error { return s.r.ReadIndex(ctx, binary.BigEndian.AppendUint64(nil, id)) }
+	if _, err := s.awaitInTerm(ctx, s.r.confirmations, id, ask); err != nil {
 		return err
 	}
 	if !d.leads() { // a ReadIndex round also succeeds on a follower
@@ -303,7 +312,7 @@ func (d *duties) raiseClusterVersion(ctx context.Context) {
 	}
 
 	// A new leader may not have applied the current version yet, and could lower it by mistake.
-	if err := d.ConfirmLeadership(ctx); err != nil {
+	if d.server.LinearizableReadNotify(ctx) != nil || !d.leads() {
 		return
 	}
 	if v := nextClusterVersion(d.cluster.Version(), d.commonVersion(ctx)); v != nil {

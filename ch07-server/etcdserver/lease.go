@@ -3,18 +3,22 @@ package etcdserver
 import (
 	"cmp"
 	"context"
+	"sync/atomic"
 	"time"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch01-intro/hop"
+	"insideetcd/ch03-etcdraft/raftpb"
 	"insideetcd/ch06-storage/interval"
 	"insideetcd/ch06-storage/lease"
 	"insideetcd/ch07-server/admission"
 	"insideetcd/ch07-server/auth"
 )
 
-// appliedWaitLimit is how long waitCommitted waits for committed entries to be applied.
-const appliedWaitLimit = time.Second
+// appliedWaitLimit is how long waitCommitted waits for committed entries to be applied. It allows a second
+// for applying them, as in etcd, and two election timeouts for saving them. A leader whose disk is slower
+// than that transfers its leadership.
+const appliedWaitLimit = 3 * time.Second
 
 // LeaseGrant creates a lease. If the request has no lease ID, the server chooses one.
 func (s *EtcdServer) LeaseGrant(ctx context.Context, r *pb.LeaseGrantRequest) (*pb.LeaseGrantResponse, error) {
@@ -63,7 +67,7 @@ func (s *EtcdServer) RenewHere(ctx context.Context, id lease.ID) (ttl int64, err
 	if s.Leader() != s.id {
 		return -1, lease.ErrNotPrimary
 	}
-	if err := s.waitCommitted(ctx); err != nil {
+	if err := s.awaitLease(ctx, id); err != nil {
 		return -1, err
 	}
 	if s.machine.Lessor().IsExpired(id) { // Renew will block until the lease has been revoked
@@ -71,6 +75,35 @@ func (s *EtcdServer) RenewHere(ctx context.Context, id lease.ID) (ttl int64, err
 	}
 	s.Cfg.Hop.AtCall(ctx, hop.Renewed, 0)
 	return s.machine.Lessor().Renew(ctx, id)
+}
+
+// awaitLease waits until this leader has applied any committed entry that grants or revokes the lease.
+// Otherwise it could renew a lease that a follower has already reported as revoked (regression L2).
+//
+// It does not wait for other entries. A leader with a slow disk is always behind its followers, and a
+// stream that waited for every renewal would lose its leases.
+func (s *EtcdServer) awaitLease(ctx context.Context, id lease.ID) error {
+	mayBeRevoked := s.r.revocations.lastIndex(id).Load() > s.AppliedIndex()
+	if mayBeRevoked || s.machine.Lessor().Lookup(id) == nil {
+		return s.waitCommitted(ctx)
+	}
+	return nil
+}
+
+// revocations remembers, for each lease, the index of the last entry that this member has sent to a
+// follower in order to revoke it. The table has a fixed size. Leases that share a slot merely cause each
+// other an unnecessary wait.
+type revocations [1021]atomic.Uint64
+
+func (r *revocations) lastIndex(id lease.ID) *atomic.Uint64 { return &r[uint64(id)%uint64(len(r))] }
+
+func (r *revocations) record(sent []raftpb.Entry) {
+	for i := range sent {
+		if id := lease.ID(pb.RevokedLease(sent[i].Data)); id != lease.NoLease {
+			last := r.lastIndex(id)
+			last.Store(max(last.Load(), sent[i].Index))
+		}
+	}
 }
 
 // LeaseTimeToLive returns the remaining TTL of a lease. If r.Keys is set, it also returns the
@@ -165,7 +198,8 @@ func (s *EtcdServer) LeaseLeases(ctx context.Context, r *pb.LeaseLeasesRequest) 
 }
 
 // waitCommitted waits until the entries that were committed before the call have been applied.
-// Otherwise the leader might not know about a lease or a member that a client has just added.
+// Otherwise the leader might not know about a lease or a member that a client has just added. It
+// returns ErrNotLeader if the leader changes in the meantime.
 func (s *EtcdServer) waitCommitted(ctx context.Context) error {
 	if s.isStopping() {
 		return ErrStopped
@@ -180,6 +214,8 @@ func (s *EtcdServer) waitCommitted(ctx context.Context) error {
 	select {
 	case <-s.applied.reached(index):
 		return nil
+	case <-s.r.leaderChangedNotify():
+		return ErrNotLeader
 	case <-limit.C:
 		return ErrTimeoutWaitAppliedIndex
 	case <-ctx.Done():

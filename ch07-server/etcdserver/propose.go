@@ -205,20 +205,27 @@ func (s *EtcdServer) explainTimeout(start time.Time) error {
 // out, proposeInTerm waits until the leader changes.
 func (s *EtcdServer) proposeInTerm(ctx context.Context, term uint64, r *pb.InternalRaftRequest) (apply.Result, error) {
 	return s.admission.Write(ctx, r, func(ctx context.Context, id uint64, data []byte) (apply.Result, error) {
-		result := s.callers.register(id)
-		leaderChanged := s.r.leaderChangedNotify()
-		err := s.r.ProposeInTerm(ctx, term, data)
-		if err == nil {
-			select {
-			case res := <-result:
-				return res, nil
-			case <-leaderChanged:
-				err = ErrTimeoutDueToLeaderFail
-			case <-ctx.Done():
-				err = ctx.Err()
-			}
-		}
-		s.callers.forget(id)
-		return apply.Result{}, err
+		return s.awaitInTerm(ctx, s.callers.waiters, id, func() error { return s.r.ProposeInTerm(ctx, term, data) })
 	})
+}
+
+// awaitInTerm registers id with w, calls send, and waits for the result until the leader changes.
+func (s *EtcdServer) awaitInTerm(ctx context.Context, w *waiters, id uint64, send func() error) (apply.Result, error) {
+	result := w.register(id)
+	defer w.forget(id)
+	leaderChanged := s.r.leaderChangedNotify()
+	if err := send(); err != nil {
+		return apply.Result{}, err
+	}
+
+	select {
+	case res := <-result:
+		return res, nil
+	case <-leaderChanged:
+		return apply.Result{}, ErrTimeoutDueToLeaderFail
+	case <-ctx.Done():
+		return apply.Result{}, ctx.Err()
+	case <-s.ctx.Done():
+		return apply.Result{}, ErrStopped
+	}
 }

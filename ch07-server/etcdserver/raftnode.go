@@ -101,6 +101,9 @@ type raftNode struct {
 	// which is also valid for all earlier requests.
 	readStateC chan raft.ReadState
 
+	confirmations *waiters    // the calls of duties.ConfirmLeadership, which bypass the read loop
+	revocations   revocations // written only with sendMu held
+
 	// confChanging holds a token from the moment a committed configuration change is passed to the
 	// apply loop until Advance has been called. See awaitChange.
 	confChanging chan struct{}
@@ -137,6 +140,7 @@ func newRaftNode(cfg *ServerConfig, b *bootstrapped, sender *messageSender,
 		ticker:        time.NewTicker(cfg.tick()),
 		leaderChanged: make(chan struct{}),
 		readStateC:    make(chan raft.ReadState, 1),
+		confirmations: newWaiters(),
 		confChanging:  make(chan struct{}, 1),
 		stopc:         make(chan struct{}),
 		done:          make(chan struct{}),
@@ -325,10 +329,14 @@ func (r *raftNode) report(rd raft.Ready, h raftReadyHandler) {
 	if !raft.IsEmptyHardState(rd.HardState) {
 		r.term.Store(rd.HardState.Term)
 	}
-	if n := len(rd.ReadStates); n > 0 {
-		response := rd.ReadStates[n-1]
-		r.cfg.Hop.At(hop.Confirmed, hop.IDs{Request: requestIDOf(response.RequestCtx)})
-		r.offerReadState(response)
+	for _, response := range rd.ReadStates {
+		id := requestIDOf(response.RequestCtx)
+		r.cfg.Hop.At(hop.Confirmed, hop.IDs{Request: id})
+		if confirmation := r.confirmations.forget(id); confirmation != nil {
+			close(confirmation)
+		} else {
+			r.offerReadState(response)
+		}
 	}
 }
 
@@ -349,7 +357,7 @@ func (r *raftNode) apply(committed []raftpb.Entry) {
 //
 // A follower may apply the entries up to that index and acknowledge them to a client, even if this
 // member is still writing them. The leader therefore applies them too before it serves a lease request
-// or proposes a configuration change (see waitCommitted and awaitChange).
+// that they may affect, or proposes a configuration change (see awaitLease and awaitChange).
 func (r *raftNode) send(messages []raftpb.Message) {
 	if len(messages) == 0 {
 		return
@@ -361,6 +369,7 @@ func (r *raftNode) send(messages []raftpb.Message) {
 		if commit := messages[i].Commit; commit > r.sentCommitIndex.Load() {
 			r.sentCommitIndex.Store(commit)
 		}
+		r.revocations.record(messages[i].Entries)
 	}
 	r.sender.send(messages)
 }

@@ -7,6 +7,9 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	pb "insideetcd/ch01-intro/api/etcdserverpb"
+	"insideetcd/ch06-storage/lease"
 )
 
 // stuckDisk is a disk whose syncs do not return before heal is called.
@@ -43,10 +46,7 @@ func TestASnapshotWaitsForASlowSync(t *testing.T) {
 	withDisks(t, func(t *testing.T, members []*EtcdServer, stick func(*EtcdServer) *stuckDisk) {
 		leader, others := leaderOf(members)
 		slow := others[0]
-		onSync(slow, func() error {
-			time.Sleep(300 * time.Millisecond)
-			return nil
-		})
+		slowSyncs(slow, 300*time.Millisecond)
 		for range 50 {
 			put(t, leader, "k", "v")
 			time.Sleep(70 * time.Millisecond)
@@ -190,5 +190,90 @@ func TestALeaderWithASlowDiskAcceptsConsecutiveConfChanges(t *testing.T) {
 			require.NoError(t, err)
 			require.Less(t, time.Since(began), leader.Cfg.ElectionTimeout())
 		}
+	})
+}
+
+// slowSyncs makes each of the member's syncs take the given time.
+func slowSyncs(s *EtcdServer, each time.Duration) {
+	onSync(s, func() error {
+		time.Sleep(each)
+		return nil
+	})
+}
+
+// The followers commit without a leader whose disk is slow, so that leader is always behind. One client keeps
+// writing, and another renews a hundred leases one at a time, as a stream does. Those leases must survive, and an
+// abandoned one must expire. A slow leader may hand over once, but not if all disks are slow.
+func TestRenewedLeasesSurviveASlowDisk(t *testing.T) {
+	const leases, abandoned = 100, 101
+	for _, tc := range []struct {
+		sync       time.Duration
+		allAreSlow bool
+	}{
+		{sync: 100 * time.Millisecond}, {sync: 500 * time.Millisecond}, {sync: 2 * time.Second},
+		{sync: 500 * time.Millisecond, allAreSlow: true},
+	} {
+		withDisks(t, func(t *testing.T, members []*EtcdServer, _ func(*EtcdServer) *stuckDisk) {
+			leader, others := leaderOf(members)
+			for id := int64(1); id <= abandoned; id++ {
+				grant(t, leader, id, 10)
+			}
+			term := leader.Term()
+			for _, s := range members {
+				if s == leader || tc.allAreSlow {
+					slowSyncs(s, tc.sync)
+					defer slowSyncs(s, 0)
+				}
+			}
+
+			ctx, stop := context.WithTimeout(t.Context(), 30*time.Second)
+			defer stop()
+			go func() {
+				for ; ctx.Err() == nil; time.Sleep(200 * time.Millisecond) {
+					_ = putOf(others[0], ctx)()
+				}
+			}()
+			for ; ctx.Err() == nil; time.Sleep(3 * time.Second) {
+				for id := lease.ID(1); id <= leases; id++ {
+					_, err := others[1].LeaseRenew(t.Context(), id)
+					require.NoError(t, err, "%+v", tc)
+				}
+			}
+
+			require.Len(t, others[0].machine.Lessor().Leases(), leases, "%+v", tc)
+			if !tc.allAreSlow {
+				term++
+			}
+			require.LessOrEqual(t, others[0].Term(), term, "%+v", tc)
+		})
+	}
+}
+
+// The followers have revoked a lease and responded to the client, while the leader is still writing that entry.
+// The leader must not renew that lease, although it renews others without waiting.
+func TestRegression_L2_ALeaderWithASlowDiskRenewsNoRevokedLease(t *testing.T) {
+	withDisks(t, func(t *testing.T, members []*EtcdServer, stick func(*EtcdServer) *stuckDisk) {
+		leader, others := leaderOf(members)
+		grant(t, leader, 7, 60)
+		grant(t, leader, 8, 60)
+		disk := stick(leader)
+		_, err := others[0].LeaseRevoke(t.Context(), &pb.LeaseRevokeRequest{ID: 7})
+		require.NoError(t, err)
+
+		_, err = leader.LeaseRenew(t.Context(), 8)
+		require.NoError(t, err)
+		time.AfterFunc(leader.Cfg.tick(), disk.heal)
+		_, err = leader.LeaseRenew(t.Context(), 7)
+		require.ErrorIs(t, err, ErrLeaseNotFound, "L2: the lease was revoked before the renewal began")
+	})
+}
+
+// A request that waits for the leader's stuck disk has to continue at the next leader.
+func TestALeaseRequestFollowsTheLeadership(t *testing.T) {
+	withDisks(t, func(t *testing.T, members []*EtcdServer, stick func(*EtcdServer) *stuckDisk) {
+		old, others := leaderOf(members)
+		stick(old)
+		grant(t, others[0], 7, 60)
+		require.EqualValues(t, 60, timeToLive(t, old, 7).GrantedTTL)
 	})
 }

@@ -54,10 +54,22 @@ func decodeInternal(data []byte) (*InternalRaftRequest, *Request, error) {
 // MayBeV2 reports whether an entry may contain a v2 request. Rather than decoding the entry, it only
 // looks for field 2, which is the method in a bare Request and the embedded v2 request in an
 // InternalRaftRequest.
-func MayBeV2(data []byte) bool {
+func MayBeV2(data []byte) bool { return mayHaveField(data, 2) }
+
+// RevokedLease returns the ID of the lease that an entry revokes, or 0 if it revokes none. It decodes
+// only entries that have field 9, which is lease_revoke in an InternalRaftRequest.
+func RevokedLease(data []byte) int64 {
+	if !mayHaveField(data, 9) {
+		return 0
+	}
+	r, _, _ := DecodeRaftEntry(data) // r is nil after an error
+	return r.GetLeaseRevoke().GetID()
+}
+
+func mayHaveField(data []byte, field protowire.Number) bool {
 	for len(data) > 0 {
 		num, _, size := protowire.ConsumeField(data)
-		if size < 0 || num == 2 { // leave it to DecodeRaftEntry to report corrupt data
+		if size < 0 || num == field { // leave it to DecodeRaftEntry to report corrupt data
 			return true
 		}
 		data = data[size:]
