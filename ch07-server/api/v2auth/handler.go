@@ -180,7 +180,7 @@ func (h handler) putUser(r *http.Request, name string) (status int, body any, er
 	case len(wanted.Roles) > 0:
 		stored, err = h.CreateUser(r.Context(), wanted)
 	case changes || lookupErr == nil:
-		stored, err = h.UpdateUser(r.Context(), wanted)
+		stored, err = h.UpdateUser(r, wanted)
 	default:
 		stored, err = h.CreateUser(r.Context(), wanted)
 		status = http.StatusCreated
@@ -220,7 +220,7 @@ func (h handler) putRole(r *http.Request, name string) (int, any, error) {
 	case changes && !wanted.Permissions.KV.isEmpty():
 		return 0, nil, badBody("Role JSON contains both permissions and grant/revoke")
 	case changes:
-		stored, err := h.UpdateRole(r.Context(), wanted)
+		stored, err := h.UpdateRole(r, wanted)
 		return http.StatusOK, stored, err
 	}
 	return http.StatusCreated, wanted, h.CreateRole(r.Context(), wanted)

@@ -147,8 +147,8 @@ func (s *Store) CreateUser(ctx context.Context, u User) (User, error) {
 
 // UpdateUser applies change.Grant and change.Revoke to a user's roles, and sets the password's hash
 // unless change.Password is empty. It returns the updated user.
-func (s *Store) UpdateUser(ctx context.Context, change User) (merged User, err error) {
-	err = s.replace(ctx, userPath(change.User), func() (any, uint64, error) {
+func (s *Store) UpdateUser(request *http.Request, change User) (merged User, err error) {
+	err = s.replace(request, userPath(change.User), func() (any, uint64, error) {
 		u, index, err := s.user(change.User)
 		if err == nil {
 			merged, err = u.merge(change)
@@ -221,11 +221,11 @@ func (s *Store) CreateRole(ctx context.Context, r Role) error {
 
 // UpdateRole applies change.Grant and change.Revoke to a role's patterns, and returns the updated
 // role.
-func (s *Store) UpdateRole(ctx context.Context, change Role) (merged Role, err error) {
+func (s *Store) UpdateRole(request *http.Request, change Role) (merged Role, err error) {
 	if change.Role == Root {
 		return merged, refuseRoot()
 	}
-	err = s.replace(ctx, rolePath(change.Role), func() (any, uint64, error) {
+	err = s.replace(request, rolePath(change.Role), func() (any, uint64, error) {
 		r, index, err := s.role(change.Role)
 		if err == nil {
 			merged, err = r.merge(change)
@@ -260,16 +260,19 @@ func refuseRoot() error {
 
 // replace updates a key with a compare-and-swap (invariant 2 of [Store]). It calls next to get the
 // new value and the index at which the key was last modified. If a concurrent change makes the swap
-// fail, replace starts over.
-func (s *Store) replace(ctx context.Context, nodePath string, next func() (value any, index uint64, err error)) error {
+// fail, replace starts over, provided that the caller who sent r still has the root role.
+func (s *Store) replace(r *http.Request, nodePath string, next func() (value any, index uint64, err error)) error {
 	for {
 		value, index, err := next()
 		if err != nil {
 			return err
 		}
-		err = s.update(ctx, nodePath, value, index)
+		err = s.update(r.Context(), nodePath, value, index)
 		if !v2store.IsCode(err, v2store.EcodeTestFailed) && !v2store.IsKeyNotFound(err) {
 			return err
+		}
+		if !s.MayManage(r) {
+			return errNotRoot
 		}
 	}
 }

@@ -159,6 +159,18 @@ func TestConcurrentChangesAreAllKept(t *testing.T) {
 		a.ask("root:rp", 200, "PUT", "/users/joe", `{"user":"joe","grant":["second"]}`), "invariant 2")
 }
 
+// A client can make its own changes conflict, and so keep them pending. Each new attempt needs the root role.
+func TestPermissionIsCheckedBeforeAChangeIsRetried(t *testing.T) {
+	a := newAPI(t).enabled()
+	a.ask("root:rp", 200, "PUT", "/users/bo", `{"user":"bo","password":"bp","roles":["root"]}`)
+	a.member.before = func(*pb.Request) {
+		a.member.before = nil
+		a.ask("root:rp", 200, "PUT", "/users/joe", `{"user":"joe","grant":["first"]}`)
+		a.ask("root:rp", 200, "DELETE", "/users/bo", "")
+	}
+	a.ask("bo:bp", 401, "PUT", "/users/joe", `{"user":"joe","grant":["root"]}`)
+}
+
 // The store caches successful password checks, but not failed ones. A cached password must stop working when the
 // password is changed or the user is deleted, and the cache must not grow beyond maxProven entries.
 func TestACorrectPasswordIsHashedOnce(t *testing.T) {
