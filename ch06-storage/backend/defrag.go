@@ -326,8 +326,10 @@ func (b *backend) switchFiles(d *defrag) error {
 	}
 	b.crashPoint("copied")
 
+	if err := b.renameAndUse(d.dst, b.cfg.Path); err != nil {
+		return err
+	}
 	b.batch.defrag = nil
-	b.renameAndUse(d.dst, b.cfg.Path)
 	return nil
 }
 

@@ -47,7 +47,7 @@ func (b *backend) Vacate() {
 	b.batch.Mutex.Lock()
 	defer b.batch.Mutex.Unlock()
 	b.vacatedTo = b.cfg.Path + tempInfix + rand.Text()
-	b.renameAndUse(b.db, b.vacatedTo)
+	_ = b.renameAndUse(b.db, b.vacatedTo) // with closeToRename, every failure crashes
 }
 
 // renameAndUse renames the file of db to newPath, and switches the backend to db. The caller must hold the
@@ -55,8 +55,9 @@ func (b *backend) Vacate() {
 // already started continue to use. Except on Windows, db stays open throughout, so no other process gets
 // a chance to lock the file.
 //
-// Any failure crashes the process. That loses nothing, because the file is complete under either name.
-func (b *backend) renameAndUse(db *bolt.DB, newPath string) {
+// If the rename fails and leaves the open database in place, renameAndUse returns the error. Any other
+// failure crashes the process. That loses nothing, because the file is complete under either name.
+func (b *backend) renameAndUse(db *bolt.DB, newPath string) error {
 	oldPath := db.Path()
 	must := func(err error) {
 		if err != nil {
@@ -70,9 +71,17 @@ func (b *backend) renameAndUse(db *bolt.DB, newPath string) {
 		must(errors.Join(b.db.Close(), db.Close()))
 	}
 
+	before, _ := os.Stat(newPath) // after an error, os.SameFile reports false
+	if err := os.Rename(oldPath, newPath); err != nil {
+		if after, _ := os.Stat(newPath); !b.closeToRename && os.SameFile(before, after) {
+			b.batch.begin()
+			return err
+		}
+		must(err)
+	}
+
 	// The rename must be durable before anything is committed to the new file. Otherwise a power
 	// failure could bring back the old file, which lacks those commits.
-	must(os.Rename(oldPath, newPath))
 	b.crashPoint("renamed")
 	must(syncDir(filepath.Dir(newPath)))
 
@@ -93,6 +102,7 @@ func (b *backend) renameAndUse(db *bolt.DB, newPath string) {
 	b.beginView()
 	b.mu.Unlock()
 	b.recordSizes(b.batch.tx)
+	return nil
 }
 
 // oldFileTimeout limits how long a defragmentation waits for the replaced file to be closed. It is

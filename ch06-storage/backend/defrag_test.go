@@ -401,6 +401,22 @@ func TestTheDiskFillsDuringADefragmentation(t *testing.T) {
 	}
 }
 
+// Some file systems cannot rename over an open file. Here the rename fails because the copy has vanished.
+func TestAFailedRenameEndsOnlyTheDefragmentation(t *testing.T) {
+	b := withLeases(t) // The lease bucket holds a=1, b=1 and c=1.
+	if b.closeToRename {
+		return // the database is closed by then, so the process has to exit
+	}
+	b.defragSteps(t, 3)
+	require.NoError(t, os.Remove(b.batch.defrag.dst.Path()))
+	_, err := b.DefragStep()
+	require.ErrorContains(t, err, "failed, the file is unchanged: rename")
+
+	b.put(BucketLease, "after", "1")
+	require.NoError(t, b.Defrag())
+	b.afterCrash(t, func(again *backend) { require.Len(t, again.now(t, BucketLease), 4) })
+}
+
 // A defragmentation gives up if its copy would leave less than DiskReserve bytes free. The same amount of free
 // space is enough if DiskReserve is 0, as it is when the member is not running.
 func TestTheCopyLeavesSpaceForWriters(t *testing.T) {

@@ -82,6 +82,14 @@ func TestNoSpaceForADefragmentation(t *testing.T) {
 	require.EqualValues(t, crashEntries, run.check(path))
 }
 
+// A new file stays empty if the disk is full. The error must name the cause instead of calling the file damaged.
+func TestAFullDiskIsNotMistakenForDamage(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "db")
+	require.NoError(t, os.Symlink("/dev/full", path))
+	_, err := backend.Open(backend.Config{Path: path, Logger: slog.New(slog.DiscardHandler)})
+	require.ErrorIs(t, err, syscall.ENOSPC)
+}
+
 // asUnprivilegedUser calls fn without the rights of root.
 func asUnprivilegedUser(t *testing.T, fn func()) {
 	if os.Geteuid() != 0 {

@@ -36,9 +36,17 @@ func OpenFile(path string, lockTimeout time.Duration) (*File, error) {
 		lockTimeout = DefaultLockTimeout
 	}
 	db, err := openBolt(path, &bolt.Options{ReadOnly: true, Timeout: lockTimeout})
-	if err != nil {
+	if errors.Is(err, ErrInUse) || errors.Is(err, ErrDamaged) {
 		return nil, err
 	}
+	if err != nil {
+		// bbolt's error may be a mere symptom of damage. For example, it tries to write to an empty file.
+		if _, damage := checkFile(path); errors.Is(damage, ErrDamaged) {
+			err = fmt.Errorf("backend: cannot open %s: %w", path, damage)
+		}
+		return nil, err
+	}
+
 	info, err := checkFile(path)
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("backend: %s: %w", path, err), db.Close())
@@ -172,12 +180,6 @@ func explainOpenError(path string, err error) error {
 	case errors.Is(err, bolterrors.ErrInvalid), errors.Is(err, bolterrors.ErrChecksum),
 		errors.Is(err, bolterrors.ErrVersionMismatch), errors.Is(err, io.EOF):
 		return fmt.Errorf("backend: cannot open %s: %w", path, pages.Damaged(0, err))
-	}
-
-	// Look for damage first. If bbolt opens an empty file for reading, it tries to write to it, and Windows
-	// reports that as a missing permission.
-	if _, damage := checkFile(path); errors.Is(damage, ErrDamaged) {
-		err = damage // more precise than bbolt's error
 	}
 	return fmt.Errorf("backend: cannot open %s: %w", path, err)
 }

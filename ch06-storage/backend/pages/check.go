@@ -42,6 +42,8 @@ func Check(file io.ReaderAt, size int64) (Info, error) {
 	if err != nil {
 		return Info{}, Damaged(0, err)
 	}
+	preload(file, int64(m.Pages)*int64(m.PageSize))
+
 	c := newChecker(file, m)
 	if err := c.tree(m.Root, keyBounds{}, c.bucketOfRoot); err != nil {
 		return Info{}, err
@@ -54,6 +56,15 @@ func Check(file io.ReaderAt, size int64) (Info, error) {
 		}
 	}
 	return info, nil
+}
+
+// preload reads the first size bytes of a file in order, which brings them into the operating system's
+// cache. The pages of the tree are scattered, so on a cold cache each would take a disk read of its own.
+func preload(file io.ReaderAt, size int64) {
+	buffer := make([]byte, min(size, 256<<10))
+	for offset := int64(0); offset < size; offset += int64(len(buffer)) {
+		_, _ = file.ReadAt(buffer, offset) // an error matters only if the check needs that page
+	}
 }
 
 // Damaged returns an error that wraps [ErrDamaged] and err, names the offset of the damage in the file,
@@ -283,7 +294,10 @@ func (c *checker) bucketOfRoot(p *pageBytes, name []byte, e element) error {
 		return Damaged(p.offset, fmt.Errorf("page %d: top-level key %q is not a bucket", p.id, name))
 	}
 	value, err := p.at(e.at+e.keySize, e.size-e.keySize)
-	if err != nil || len(value) < bucketHeaderSize {
+	if err != nil {
+		return Damaged(p.offset, err)
+	}
+	if len(value) < bucketHeaderSize {
 		return Damaged(p.offset, fmt.Errorf("page %d: bucket %q has a value of %d bytes", p.id, name, e.size-e.keySize))
 	}
 	if root := number.Uint64(value); root != 0 {

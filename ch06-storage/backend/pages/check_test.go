@@ -151,3 +151,27 @@ func TestDamageIsDescribed(t *testing.T) {
 		})
 	}
 }
+
+// readOrder is a file that notes how far it has been read without a gap.
+type readOrder struct {
+	*bytes.Reader
+	seeks, end int64
+}
+
+func (r *readOrder) ReadAt(b []byte, offset int64) (int, error) {
+	if offset <= r.end {
+		r.end = max(r.end, offset+int64(len(b)))
+	} else if len(b) > pageHeaderSize+metaSize {
+		r.seeks++
+	}
+	return r.Reader.ReadAt(b, offset)
+}
+
+// On a cold cache, each read that skips ahead costs a seek. Only the meta pages may be read that way.
+func TestAFileIsReadSequentiallyFirst(t *testing.T) {
+	image := intactImage(t)
+	file := &readOrder{Reader: bytes.NewReader(image)}
+	_, err := Check(file, int64(len(image)))
+	require.NoError(t, err)
+	require.Zero(t, file.seeks)
+}
