@@ -3,6 +3,7 @@ package durable
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"insideetcd/ch03-etcdraft/raftpb"
 	"insideetcd/ch05-wal-snap/snap"
@@ -112,6 +113,20 @@ func (l *Log) Load(snapshot raftpb.Snapshot, consistentIndex uint64) (Found, err
 
 	found.HardState.Commit = max(found.HardState.Commit, consistentIndex)
 	return found, nil
+}
+
+// Unbroken reports whether the log has every entry from the first one on, and if so, also returns the
+// snapshots that it records. A log is broken once the member has installed a snapshot from the leader. The
+// entries before such a snapshot are either missing or left over from a deposed leader.
+func (l *Log) Unbroken() (snapshots []walpb.Snapshot, ok bool) {
+	found, w, err := l.read(raftpb.Snapshot{}, l.files().OpenForRead, 0)
+	if err != nil || w.Close() != nil {
+		return nil, false
+	}
+
+	snapshots, err = l.files().ValidSnapshotEntries(l.WALDir())
+	contradicts := func(s walpb.Snapshot) bool { return s.Index > 0 && found.Entries[s.Index-1].Term != s.Term }
+	return snapshots, err == nil && !slices.ContainsFunc(snapshots, contradicts)
 }
 
 type opener func(string, walpb.Snapshot) (*wal.WAL, error)

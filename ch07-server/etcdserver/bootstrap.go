@@ -162,6 +162,10 @@ func (b *bootstrapped) open(cfg *ServerConfig) error {
 		return err
 	}
 
+	if err := checkSecondLog(cfg, b.be.ConsistentIndex()); err != nil {
+		return err
+	}
+
 	begin := b.create
 	if hasLog {
 		begin = b.restart
@@ -298,12 +302,19 @@ func (b *bootstrapped) restart(cfg *ServerConfig) error {
 }
 
 // loadLog reads the newest snapshot and the log entries after it. If a crash interrupted the
-// installation of that snapshot's database, loadLog finishes the installation. It returns an error if
-// the log is missing entries that have already been applied to the database.
+// installation of that snapshot's database, loadLog finishes the installation. If the database has been
+// lost and the log is enough to rebuild it, loadLog ignores the snapshot. It returns an error if the log is
+// missing entries that have already been applied to the database.
 func (b *bootstrapped) loadLog(cfg *ServerConfig) (found durable.Found, err error) {
 	sn, err := b.log.LoadSnapshot()
 	if err != nil {
 		return found, err
+	}
+
+	if b.be.ConsistentIndex() < sn.Metadata.Index && b.logHasAllKeys() {
+		cfg.logger().Warn("the database is missing or out of date, so the whole log is replayed; "+
+			"any keys that 'etcdctl migrate' has added will be missing", "path", cfg.BackendPath())
+		sn = raftpb.Snapshot{}
 	}
 	if err := b.recoverSnapshotBackend(cfg, sn); err != nil {
 		return found, err
@@ -313,6 +324,13 @@ func (b *bootstrapped) loadLog(cfg *ServerConfig) (found durable.Found, err erro
 		err = checkSupported(found, b.be)
 	}
 	return found, err
+}
+
+// logHasAllKeys reports whether the log is enough to rebuild the database. A restored log also begins at
+// entry 1, but the restored keys were never in it.
+func (b *bootstrapped) logHasAllKeys() bool {
+	snapshots, isUnbroken := b.log.Unbroken()
+	return isUnbroken && restoredAt(snapshots) == 0
 }
 
 // recoverSnapshotBackend finishes installing a snapshot after a crash. It is needed when the log

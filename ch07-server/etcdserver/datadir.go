@@ -16,6 +16,7 @@ import (
 	"insideetcd/ch05-wal-snap/durable"
 	"insideetcd/ch05-wal-snap/fileutil"
 	"insideetcd/ch05-wal-snap/wal"
+	"insideetcd/ch05-wal-snap/wal/walpb"
 	"insideetcd/ch06-storage/backend"
 	"insideetcd/ch07-server/apply"
 	"insideetcd/ch07-server/membership"
@@ -97,7 +98,7 @@ func enclosingDataDir(cfg *ServerConfig) string {
 	switch {
 	case own != log && showsLog(log), isFile(filepath.Join(dir, "snap", "db")):
 		return filepath.Dir(dir)
-	case own != dir && showsLog(dir), isFile(filepath.Join(dir, "db")):
+	case own != dir && showsLog(dir), filepath.Base(dir) == "snap" && isFile(filepath.Join(dir, "db")):
 		return filepath.Dir(filepath.Dir(dir))
 	}
 	return ""
@@ -124,6 +125,38 @@ func membersBelow(dir string) (found []string) {
 		}
 	}
 	return found
+}
+
+// checkSecondLog looks for a log in member/wal although --wal-dir names another directory. That is what a
+// restore without the flag leaves behind. If the member then used an old log in --wal-dir, it would replay
+// that log over the restored keys, so checkSecondLog returns an error if the restored member has never run.
+func checkSecondLog(cfg *ServerConfig, consistentIndex uint64) error {
+	second := filepath.Join(cfg.MemberDir(), "wal")
+	found, _ := os.Stat(second) // after an error, os.SameFile reports false
+	own, _ := os.Stat(cfg.WALDir())
+	if cfg.DedicatedWALDir == "" || os.SameFile(found, own) || !showsLog(second) {
+		return nil
+	}
+
+	snapshots, _ := wal.ValidSnapshotEntries(cfg.logger(), second) // an unreadable log only causes the warning
+	if consistentIndex > 0 && restoredAt(snapshots) == consistentIndex {
+		return fmt.Errorf("there is a log in %s, from a restore without --wal-dir: start without that flag too, "+
+			"or move %s aside and put that log in its place, or restore again with --data-dir NEW --wal-dir NEW_WAL",
+			second, cfg.WALDir())
+	}
+	cfg.logger().Warn("there is a log in the data directory, which is ignored because of --wal-dir", "path", second)
+	return nil
+}
+
+// restoredAt returns the index of the snapshot that a restore has written, given the snapshots that a log
+// records. It returns 0 if the log records no restore.
+func restoredAt(snapshots []walpb.Snapshot) uint64 {
+	for _, s := range snapshots {
+		if s.Term == initialTerm {
+			return s.Index
+		}
+	}
+	return 0
 }
 
 // warnOfOtherCluster logs a warning if the data directory belongs to a different cluster than the one
@@ -209,13 +242,17 @@ func adviseOnLog(cfg *ServerConfig, err error) error {
 		truncate = fmt.Sprintf("if the power has just failed, keep a copy of the damaged file, "+
 			"run 'truncate -s %d %s', and start again. Failing that, ", damage.Offset, damage.File)
 	}
+	walDir := ""
+	if cfg.DedicatedWALDir != "" {
+		walDir = " --wal-dir NEW_WAL"
+	}
 	return fmt.Errorf("%w. Start the other members. If they have a majority, remove this one from the cluster, "+
 		"move its data aside, and add it again. If they cannot get one, or if this is the only member: %s"+
 		"its database holds everything but the last writes and the v2 keys, so run "+
-		"'etcdctl snapshot restore %s --skip-hash-check --data-dir NEW' with this member's --name and --initial-* flags. "+
+		"'etcdctl snapshot restore %s --skip-hash-check --data-dir NEW%s' with this member's --name and --initial-* flags. "+
 		"An older backup loses more, but another member may have a better copy, "+
 		"so first read 'Rebuild the cluster' in final/deploy/RUNBOOK.md",
-		err, truncate, filepath.Join(cfg.SnapDir(), backendName))
+		err, truncate, filepath.Join(cfg.SnapDir(), backendName), walDir)
 }
 
 // checkSupported returns an error if the log contains an entry that this build cannot execute.

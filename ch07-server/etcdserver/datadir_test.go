@@ -75,3 +75,9 @@ func TestADefragmentationLeavesSpaceForASegment(t *testing.T) {
 	var cfg ServerConfig
 	require.Greater(t, cfg.machine().Database.DiskReserve, wal.DefaultSegmentBytes)
 }
+
+func TestAnUnrelatedFileNamedDBIsIgnored(t *testing.T) {
+	cfg := quietConfig(t)
+	require.NoError(t, os.WriteFile(filepath.Join(cfg.DataDir, "db"), nil, 0o600))
+	require.NoError(t, checkDataDir(&cfg))
+}

@@ -19,26 +19,49 @@ import (
 	"insideetcd/ch07-server/membership"
 )
 
-// The test combines an old copy of the database with a newer log. The member does not replay the entries
-// before its snapshot, so the changes that the database lacks cannot be recovered.
-func TestADatabaseOlderThanItsSnapshotIsRefused(t *testing.T) {
-	cfg := quietConfig(t)
-	cfg.SnapshotCount = 10
-	m := newManualServer(t, cfg)
-	m.commit(m.join())
-	m.commit(puts(t, 4)...)
-	m.KV().Commit()
-	old, err := os.ReadFile(cfg.BackendPath())
-	require.NoError(t, err)
-	m.commit(puts(t, 6)...)
-	require.Len(t, snapshotFiles(t, cfg), 1)
-	m.Stop()
-	require.NoError(t, os.WriteFile(cfg.BackendPath(), old, fileutil.PrivateFileMode))
+// The database is lost, or replaced with an old copy. The log still has every entry, so the member can do without
+// its snapshot. It must also be able to start again afterward.
+func TestALostDatabaseIsRebuiltFromAnUnbrokenLog(t *testing.T) {
+	for _, hasOldCopy := range []bool{false, true} {
+		cfg := quietConfig(t)
+		cfg.SnapshotCount = 10
+		m := newManualServer(t, cfg)
+		m.commit(m.join())
+		m.commit(puts(t, 4)...)
+		m.KV().Commit()
+		old, err := os.ReadFile(cfg.BackendPath())
+		require.NoError(t, err)
+		m.commit(puts(t, 6)...)
+		require.Len(t, snapshotFiles(t, cfg), 1)
+		m.Stop()
 
-	_, err = NewServer(cfg)
-	require.ErrorContains(t, err, cfg.DataDir)
-	require.ErrorContains(t, err, "index 5,", "the error must give the database's index")
-	require.ErrorContains(t, err, "snapshot at 11;", "the error must give the snapshot's index")
+		require.NoError(t, os.Remove(cfg.BackendPath()))
+		if hasOldCopy {
+			require.NoError(t, os.WriteFile(cfg.BackendPath(), old, fileutil.PrivateFileMode))
+		}
+		for range 2 {
+			s := started(t, cfg)
+			require.EqualValues(t, 11, s.KV().Rev(), "each of the ten puts is applied once")
+			s.Stop()
+		}
+	}
+}
+
+// The member has installed a snapshot from the leader, so its log lacks the changes before that snapshot.
+func TestADatabaseOlderThanItsSnapshotIsRefused(t *testing.T) {
+	inCluster(t, 3, func(t *testing.T, c *testCluster, members []*EtcdServer) {
+		leader, followers := leaderOf(members)
+		cfg := followers[0].Cfg
+		c.stop(cfg.Name)
+		putUntilLogIsCut(t, leader.AppliedIndex(), leader, followers[1])
+		<-c.start(cfg).ReadyNotify()
+		c.stop(cfg.Name)
+		require.NoError(t, os.Remove(cfg.BackendPath()))
+
+		_, err := NewServer(cfg)
+		require.ErrorContains(t, err, cfg.DataDir)
+		require.Regexp(t, `index 0, .* snapshot at \d+;`, err, "the error must give both indexes")
+	})
 }
 
 // An etcd 3.4 server changes one member at a time, and does not support joint configurations.

@@ -18,8 +18,12 @@ import (
 )
 
 // startIn starts a member in dir, with the identity that `snapshot restore` gives by default.
-func startIn(t *testing.T, dir string) (*embed.Etcd, error) {
+func startIn(t *testing.T, dir string) (*embed.Etcd, error) { return startWithLogIn(t, dir, "") }
+
+// startWithLogIn is like startIn, with walDir as the value of --wal-dir.
+func startWithLogIn(t *testing.T, dir, walDir string) (*embed.Etcd, error) {
 	cfg := embed.NewConfig()
+	cfg.WalDir = walDir
 	cfg.Dir, cfg.Logger = dir, slog.New(slog.DiscardHandler)
 	cfg.ListenPeerUrls[0].Host, cfg.ListenClientUrls[0].Host = "127.0.0.1:0", "127.0.0.1:0"
 	e, err := embed.StartEtcd(cfg)
@@ -94,6 +98,42 @@ func TestTheAdviceAfterALostLogKeepsTheKeys(t *testing.T) {
 	e, err = startIn(t, fresh)
 	require.NoError(t, err)
 	require.Equal(t, "a\n1\n", prints(t, exitSuccess, "--endpoints", e.Clients[0].Addr().String(), "get", "a"))
+}
+
+// The log of a restored member begins at entry 1, but replaying it would not bring back the restored keys.
+func TestARestoredMemberDoesNotStartWithoutItsDatabase(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "data")
+	prints(t, exitSuccess, "snapshot", "restore", savedBy37(t), "--data-dir", dir)
+	e, err := startIn(t, dir)
+	require.NoError(t, err)
+	e.Close()
+
+	require.NoError(t, os.Remove(filepath.Join(dir, "member", "snap", "db")))
+	_, err = startIn(t, dir)
+	require.ErrorContains(t, err, "rebuild the cluster")
+}
+
+// A member with --wal-dir is restored without that flag. It must not replay its old log over the restored keys,
+// and whether or not that log is still there, the error has to name the new one.
+func TestARestoreThatForgetsTheLogDirectoryIsNoticed(t *testing.T) {
+	dir, walDir := filepath.Join(t.TempDir(), "data"), filepath.Join(t.TempDir(), "w")
+	e, err := startWithLogIn(t, dir, walDir)
+	require.NoError(t, err)
+	e.Close()
+	require.NoError(t, os.RemoveAll(dir))
+	prints(t, exitSuccess, "snapshot", "restore", savedBy37(t), "--data-dir", dir)
+
+	restoredLog := filepath.Join(dir, "member", "wal")
+	for range 2 {
+		_, err = startWithLogIn(t, dir, walDir)
+		require.ErrorContains(t, err, "there is a log in "+restoredLog)
+		require.ErrorContains(t, err, "--wal-dir NEW")
+		require.NoError(t, os.RemoveAll(walDir))
+	}
+
+	require.NoError(t, os.Rename(restoredLog, walDir))
+	_, err = startWithLogIn(t, dir, walDir)
+	require.NoError(t, err, "the advice must work")
 }
 
 // The data directory may be a mount point, so a failed restore must not remove it.
