@@ -1,6 +1,7 @@
 package etcdserver
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -192,7 +193,11 @@ func matchMembers(cfg *ServerConfig, running *peerCluster) (self *membership.Mem
 
 	taken := make(map[ids.ID]string)
 	for member, urls := range planned {
-		m := findByURLs(ctx, running.members, urls)
+		m, err := findByURLs(ctx, running.members, urls)
+		if err != nil {
+			return nil, fmt.Errorf("unmatched member while checking PeerURLs: cannot find %q among %s: %w",
+				member, describe(running.members), err)
+		}
 		if m == nil {
 			return nil, fmt.Errorf("unmatched member while checking PeerURLs: the cluster has no member at %s, the URLs of %q; it has %s",
 				strings.Join(urls, ","), member, describe(running.members))
@@ -222,13 +227,17 @@ func describe(members []*membership.Member) string {
 	return strings.Join(all, "; ")
 }
 
-func findByURLs(ctx context.Context, members []*membership.Member, urls []string) *membership.Member {
+// findByURLs returns the member with the given peer URLs. If there is none, it returns nil and the error
+// of any lookup that has failed.
+func findByURLs(ctx context.Context, members []*membership.Member, urls []string) (_ *membership.Member, failed error) {
 	for _, m := range members {
-		if membership.SameURLs(ctx, m.PeerURLs, urls) {
-			return m
+		same, err := membership.SameURLs(ctx, m.PeerURLs, urls)
+		if same {
+			return m, nil
 		}
+		failed = cmp.Or(failed, err)
 	}
-	return nil
+	return nil, failed
 }
 
 // versions is the JSON body of a response to GET /version.

@@ -1,6 +1,7 @@
 package membership
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha1"
 	"encoding/binary"
@@ -131,36 +132,48 @@ const ResolveTimeout = 10 * time.Second
 // SameURLs reports whether two lists contain the same URLs, either as written or after resolving
 // their host names. For example, http://m1:2380 can match http://10.0.0.1:2380. A name that has not
 // been resolved by the time ctx is done is compared as written.
-func SameURLs(ctx context.Context, a, b []string) bool {
+//
+// If the lists differ, the error is that of a lookup that has failed, or nil if none has.
+func SameURLs(ctx context.Context, a, b []string) (bool, error) {
 	a, b = slices.Sorted(slices.Values(a)), slices.Sorted(slices.Values(b))
-	return slices.Equal(a, b) || len(a) == len(b) && slices.Equal(resolveAll(ctx, a), resolveAll(ctx, b))
+	if slices.Equal(a, b) || len(a) != len(b) {
+		return len(a) == len(b), nil
+	}
+
+	a, errA := resolveAll(ctx, a)
+	b, errB := resolveAll(ctx, b)
+	if slices.Equal(a, b) {
+		return true, nil
+	}
+	return false, cmp.Or(errA, errB)
 }
 
-func resolveAll(ctx context.Context, urls []string) []string {
-	var out []string
+func resolveAll(ctx context.Context, urls []string) (out []string, failed error) {
 	for _, text := range urls {
 		if u, err := url.Parse(text); err == nil && (u.Scheme == "http" || u.Scheme == "https") {
-			u.Host = net.JoinHostPort(resolve(ctx, u.Hostname()), u.Port())
+			address, err := resolve(ctx, u.Hostname())
+			failed = cmp.Or(failed, err)
+			u.Host = net.JoinHostPort(address, u.Port())
 			text = u.String()
 		}
 		out = append(out, text)
 	}
 	slices.Sort(out)
-	return out
+	return out, failed
 }
 
 // resolve returns the first address of host, preferring IPv4 as etcd does. If the lookup fails, it
-// returns host unchanged.
-func resolve(ctx context.Context, host string) string {
+// returns host unchanged, along with the error.
+func resolve(ctx context.Context, host string) (string, error) {
 	if ctx.Err() != nil { // the resolver would start a background lookup regardless
-		return host
+		return host, nil
 	}
 	all, err := net.DefaultResolver.LookupIPAddr(ctx, host)
 	if err != nil || len(all) == 0 {
-		return host
+		return host, err
 	}
 	if i := slices.IndexFunc(all, func(a net.IPAddr) bool { return a.IP.To4() != nil }); i >= 0 {
-		return all[i].String()
+		return all[i].String(), nil
 	}
-	return all[0].String()
+	return all[0].String(), nil
 }

@@ -113,11 +113,13 @@ func TestSameURLs(t *testing.T) {
 		{"an extra URL",
 			[]string{"http://localhost:2380"}, []string{"http://127.0.0.1:2380", "http://127.0.0.1:2381"}, false},
 	} {
-		require.Equal(t, c.same, SameURLs(t.Context(), c.a, c.b), "peer URLs are compared by address: %s", c.name)
+		same, _ := SameURLs(t.Context(), c.a, c.b)
+		require.Equal(t, c.same, same, "peer URLs are compared by address: %s", c.name)
 	}
 	late, cancel := context.WithCancel(t.Context())
 	cancel()
-	require.False(t, SameURLs(late, []string{"http://m1.invalid:1"}, []string{"http://m2.invalid:1"}),
-		"a canceled context must not wait for DNS")
-	require.True(t, SameURLs(late, []string{"http://m1.invalid:1"}, []string{"http://m1.invalid:1"}))
+	same, _ := SameURLs(late, []string{"http://m1.invalid:1"}, []string{"http://m2.invalid:1"})
+	require.False(t, same, "a canceled context must not wait for DNS")
+	same, _ = SameURLs(late, []string{"http://m1.invalid:1"}, []string{"http://m1.invalid:1"})
+	require.True(t, same)
 }

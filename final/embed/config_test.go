@@ -4,7 +4,10 @@ import (
 	"fmt"
 	"log/slog"
 	"testing"
+	"testing/synctest"
 	"time"
+
+	"insideetcd/ch01-intro/support/memnet"
 
 	"github.com/stretchr/testify/require"
 )
@@ -138,6 +141,8 @@ func TestAdvertisedPeerURLsMustMatchTheInitialCluster(t *testing.T) {
 	require.EqualError(t, checkNewMember(t, c), "--initial-cluster has default=http://localhost:2380 but --initial-advertise-peer-urls has http://localhost:1111: both must name the same URLs for this member")
 	c.AdvertisePeerUrls = mustURLs("http://127.0.0.1:2380")
 	require.NoError(t, checkNewMember(t, c), "the same address by another name")
+	c.InitialCluster = "default=http://m..invalid:2380" // This lookup fails without a DNS query.
+	require.ErrorContains(t, checkNewMember(t, c), "lookup m..invalid")
 	c.InitialCluster = "default=http://b:1,default=http://a:1"
 	c.AdvertisePeerUrls = mustURLs("http://a:1,http://b:1")
 	require.NoError(t, checkNewMember(t, c))
@@ -245,4 +250,29 @@ func TestTheLogLevelCanBeSetByName(t *testing.T) {
 
 	c.LogLevel = "loud"
 	require.ErrorContains(t, c.Validate(), "loud")
+}
+
+// With a round trip of 300 ms, a TLS handshake alone is silent for longer than a client may be.
+func TestAPeerHasTimeForItsHandshake(t *testing.T) {
+	c := NewConfig()
+	c.TickMs, c.ElectionMs = 300, 3000
+	synctest.Test(t, func(t *testing.T) {
+		all, err := newLimiters(c)
+		require.NoError(t, err)
+		network := memnet.New()
+		inner, err := network.Host("leader").Listen("leader:2380")
+		require.NoError(t, err)
+		port := all.peers.Listener(inner)
+		defer port.Close()
+
+		// The port fills up with silent connections, and the next one has to wait until it may replace one.
+		began := time.Now()
+		for time.Since(began) == 0 {
+			_, err := network.Host("follower").DialContext(t.Context(), "tcp", "leader:2380")
+			require.NoError(t, err)
+			_, err = port.Accept()
+			require.NoError(t, err)
+		}
+		require.Greater(t, time.Since(began), 3*time.Second)
+	})
 }

@@ -2,6 +2,7 @@ package embed
 
 import (
 	"fmt"
+	"time"
 
 	"insideetcd/ch07-server/api/limit"
 )
@@ -40,9 +41,14 @@ func newLimiters(cfg *Config) (limiters, error) {
 	peers := min(max(files/16, minPeerConnections), maxPeerConnections)
 	clients := files - reservedFiles - (peers - minPeerConnections)
 	lg := cfg.logger()
-	return limiters{
+	all := limiters{
 		clients: limit.NewLimiter(lg, clients),
 		peers:   limit.NewLimiter(lg, peers),
 		metrics: limit.NewLimiter(lg, metricsConnections),
-	}, nil
+	}
+
+	// Members may be far apart, and a TLS handshake takes several round trips. Give a peer as long as it
+	// waits for its own dial.
+	all.peers.SilentTimeout = time.Second + time.Duration(cfg.ElectionMs)*time.Millisecond
+	return all, nil
 }

@@ -135,7 +135,11 @@ func (c *Config) checkNewMember(peers map[string][]string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), membership.ResolveTimeout)
 	defer cancel()
 	advertised, planned := urlStrings(c.AdvertisePeerUrls), peers[c.Name]
-	if !membership.SameURLs(ctx, advertised, planned) {
+	same, err := membership.SameURLs(ctx, advertised, planned)
+	if err != nil {
+		return fmt.Errorf("cannot tell whether --initial-cluster and --initial-advertise-peer-urls agree: %w", err)
+	}
+	if !same {
 		return fmt.Errorf("--initial-cluster has %s but --initial-advertise-peer-urls has %s: both must name the same URLs for this member",
 			c.Name+"="+strings.Join(planned, ","+c.Name+"="), strings.Join(advertised, ","))
 	}

@@ -26,6 +26,10 @@ const (
 // monitoring each have their own Limiter, so that they never compete for connections. A Limiter is
 // safe for concurrent use.
 type Limiter struct {
+	// SilentTimeout is how long a new connection may be inactive before it can be closed to make room.
+	// It is 250 ms unless it is changed, which has to happen before the first call to Listener.
+	SilentTimeout time.Duration
+
 	lg       *slog.Logger
 	maxConns int
 	freed    chan struct{} // wakes a waiting Accept when a connection is closed
@@ -40,10 +44,11 @@ type Limiter struct {
 func NewLimiter(lg *slog.Logger, maxConns int) *Limiter {
 	halfOfCPUs := max(1, runtime.GOMAXPROCS(0)/2)
 	return &Limiter{
-		lg:       lg,
-		maxConns: max(1, maxConns),
-		freed:    make(chan struct{}, 1),
-		bcrypt:   make(chan struct{}, halfOfCPUs),
+		SilentTimeout: silentTimeout,
+		lg:            lg,
+		maxConns:      max(1, maxConns),
+		freed:         make(chan struct{}, 1),
+		bcrypt:        make(chan struct{}, halfOfCPUs),
 	}
 }
 
@@ -141,7 +146,7 @@ func (l *Limiter) victim() *Conn {
 			continue
 		}
 		newConns++
-		if silent == nil && c.inactiveFor() >= silentTimeout && !hasPending(c.Conn) {
+		if silent == nil && c.inactiveFor() >= l.SilentTimeout && !hasPending(c.Conn) {
 			silent = c
 		}
 	}

@@ -48,7 +48,8 @@ func joinsAsLocalhost(cfg *embed.Config) bool {
 	defer cancel()
 
 	peers, _ := embed.ParseInitialCluster(cfg.InitialCluster) // Validate has checked it
-	return membership.SameURLs(ctx, peers[cfg.Name], []string{embed.DefaultInitialAdvertisePeerURLs})
+	same, _ := membership.SameURLs(ctx, peers[cfg.Name], []string{embed.DefaultInitialAdvertisePeerURLs})
+	return same
 }
 
 // defaultHost returns the first IPv4 address of the default route's interface. If there are several such routes,

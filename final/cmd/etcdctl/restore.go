@@ -121,7 +121,11 @@ func (f *restoreFlags) resolve() error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), membership.ResolveTimeout)
 	defer cancel()
-	if !membership.SameURLs(ctx, urls, advertised) {
+	same, err := membership.SameURLs(ctx, urls, advertised)
+	if err != nil {
+		return fmt.Errorf("cannot tell whether --initial-cluster and --initial-advertise-peer-urls agree: %w", err)
+	}
+	if !same {
 		return fmt.Errorf("--initial-cluster has %s but missing from --initial-advertise-peer-urls=%s (resolved urls: %q != %q)",
 			f.name+"="+strings.Join(urls, ","+f.name+"="), f.peerURLs,
 			strings.Join(advertised, ","), strings.Join(urls, ","))
