@@ -2,6 +2,7 @@ package mvcc
 
 import (
 	"iter"
+	"slices"
 
 	"insideetcd/ch01-intro/api/mvccpb"
 	"insideetcd/ch06-storage/backend"
@@ -127,6 +128,7 @@ func (s *Store) readChunk(watchers []*watcher, target int64, limit chunkLimit) h
 	}
 
 	m := matcher{group: group, t: t}
+	m.countsPrev = !slices.ContainsFunc(watchers, func(w *watcher) bool { return !w.prevKV })
 	for rev, record := range t.history(max(watchers[0].minRev, t.firstRev), target) {
 		if rev.Main > m.rev && (m.bytes > limit.bytes || m.deliveries > limit.deliveries) {
 			chunk.end = m.rev
@@ -143,6 +145,10 @@ type matcher struct {
 	group *watcherGroup
 	t     *storeTxnRead
 	sets  []*watcherSet
+
+	// countsPrev says whether previous values count toward the limit. They do only if all watchers want
+	// them, because the chunk would otherwise be shorter for the other watchers too.
+	countsPrev bool
 
 	rev               int64 // main revision of the last record added
 	bytes, deliveries int   // totals so far, for comparison with a chunkLimit
@@ -165,6 +171,9 @@ func (m *matcher) add(rev Revision, record mvccpb.RawKeyValue) {
 			}
 			if w.prevKV && withPrev == nil {
 				withPrev = plain.withPrevKV(m.t.previousRecord(rev, record))
+				if m.countsPrev {
+					m.bytes += len(withPrev) - len(plain)
+				}
 			}
 			event := plain
 			if w.prevKV {

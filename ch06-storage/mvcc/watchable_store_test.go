@@ -272,6 +272,34 @@ func TestAShortHistoryArrivesInOneResponse(t *testing.T) {
 	}
 }
 
+// The records of deletions are tiny, but their previous values are not. They must count toward the size of a response,
+// unless that would also shorten the response of a watcher that does not want them.
+func TestPreviousValuesCountTowardAChunk(t *testing.T) {
+	s := newWatched(t)
+	s.limits.chunk.bytes = 1000
+	for _, key := range []string{"k1", "k2", "k3"} { // revisions 2 to 4
+		txn := s.Write()
+		txn.Put([]byte(key), make([]byte, 1000), 0)
+		txn.End()
+	}
+	for _, key := range []string{"k1", "k2", "k3"} {
+		txn := s.Write()
+		txn.DeleteRange(interval.Point([]byte(key)))
+		txn.End()
+	}
+
+	alone := s.stream()
+	alone.watch("k", "l", WatchOptions{StartRev: 5, PrevKV: true})
+	alone.settle()
+	require.Len(t, alone.taken, 3)
+
+	s.stream().watch("k", "l", WatchOptions{StartRev: 5, PrevKV: true})
+	plain := s.stream()
+	plain.watch("k", "l", WatchOptions{StartRev: 5})
+	plain.settle()
+	require.Len(t, plain.taken, 1)
+}
+
 // A round of the sync loop advances a watcher only if it has read a revision that the watcher needs. Here a
 // round reads only revision 2, so the watcher that starts there advances, and the one that starts at 9 does not
 // move. The field minRev is the next revision that a watcher needs.
