@@ -167,9 +167,10 @@ func (pickerBuilder) Build(info base.PickerBuildInfo) balancer.Picker {
 
 	t := &picker{}
 	for conn, of := range info.ReadySCs {
-		t.members = append(t.members, connected{of.Address.Addr, conn, silenceIn(of.Address.Attributes)})
+		endpoint, _ := of.Address.Attributes.Value(endpointKey{}).(string)
+		t.members = append(t.members, connected{endpoint, conn, silenceIn(of.Address.Attributes)})
 	}
-	slices.SortFunc(t.members, func(a, b connected) int { return cmp.Compare(a.address, b.address) })
+	slices.SortFunc(t.members, func(a, b connected) int { return cmp.Compare(a.endpoint, b.endpoint) })
 
 	// Start at a random member, so that clients that start together do not all use the same one.
 	t.next.Store(rand.Uint32N(uint32(len(t.members))))
@@ -185,9 +186,9 @@ type picker struct {
 }
 
 type connected struct {
-	address string
-	conn    balancer.SubConn
-	silence *silence
+	endpoint string
+	conn     balancer.SubConn
+	silence  *silence
 }
 
 // Pick implements balancer.Picker. An ordinary call goes to the next member that is still responding.
@@ -212,6 +213,9 @@ func (t *picker) Pick(call balancer.PickInfo) (balancer.PickResult, error) {
 	}
 
 	chosen.silence.requestSent(now)
+	if asked, ok := call.Ctx.Value(askedKey{}).(*string); ok {
+		*asked = chosen.endpoint
+	}
 	return balancer.PickResult{SubConn: chosen.conn}, nil
 }
 

@@ -136,7 +136,7 @@ func TestWhichServersAClientTrusts(t *testing.T) {
 		{"another authority", other.certificate("127.0.0.1"),
 			"https://127.0.0.1:", trusting, "unknown authority"},
 		{"only the system's authorities", ours.certificate("127.0.0.1"), "https://127.0.0.1:", nil, "x509: "},
-		{"no TLS", ours.certificate("127.0.0.1"), "http://127.0.0.1:", nil, "without TLS"},
+		{"no TLS", ours.certificate("127.0.0.1"), "http://127.0.0.1:", nil, ErrWantsTLS.Error()},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			l, port := listenTCP(t)

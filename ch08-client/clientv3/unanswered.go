@@ -74,7 +74,8 @@ type UnansweredError struct {
 	// be applied even after a later read, so only a conditional write is safe to send again.
 	MayHaveTakenEffect bool
 
-	// Endpoints describes each endpoint that was tried, in the order of the client's list.
+	// Endpoints describes the endpoint that was asked, and each one that the client could not connect to,
+	// in the order of the client's list.
 	Endpoints []*EndpointError
 }
 
@@ -102,12 +103,19 @@ func (c *Client) callUnary(
 	conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption,
 ) error {
 	c.cfg.Hop.AtCall(ctx, hop.Sent, 0)
+	asked := new(string)
+	if c.cfg.ExplainErrors {
+		ctx = context.WithValue(ctx, askedKey{}, asked)
+	}
 	if err := c.retryUnary(ctx, method, req, reply, conn, invoke, options...); err != nil {
-		return c.explain(err, isRepeatable(options))
+		return c.explain(err, isRepeatable(options), *asked)
 	}
 	c.cfg.Hop.AtCall(ctx, hop.Returned, 0)
 	return nil
 }
+
+// askedKey is the context key for a *string, in which the picker notes the endpoint that a call goes to.
+type askedKey struct{}
 
 // openStream is the interceptor for all streams. If a stream cannot be opened because no member
 // responds, openStream may return an [UnansweredError] that describes each endpoint.
@@ -117,7 +125,7 @@ func (c *Client) openStream(
 ) (grpc.ClientStream, error) {
 	stream, err := open(ctx, desc, conn, method, options...)
 	if err != nil {
-		return nil, c.explain(err, true)
+		return nil, c.explain(err, true, "")
 	}
 	return stream, nil
 }
@@ -126,12 +134,13 @@ func (c *Client) openStream(
 // endpoint. It is for callers that time out while waiting on a watch or another stream. Like the errors
 // of ordinary calls, the result has these details only if [Config.ExplainErrors] is set.
 func (c *Client) Explain(err error) error {
-	return toErr(c.ctx, c.explain(status.FromContextError(err).Err(), true))
+	return toErr(c.ctx, c.explain(status.FromContextError(err).Err(), true, ""))
 }
 
 // explain wraps err in an UnansweredError if err means that the call got no response. The read argument
-// should be true if the call cannot have changed anything.
-func (c *Client) explain(err error, read bool) error {
+// should be true if the call cannot have changed anything. The asked argument is the endpoint that the
+// call was last sent to, or "" if that is unknown.
+func (c *Client) explain(err error, read bool, asked string) error {
 	if !c.cfg.ExplainErrors {
 		return err
 	}
@@ -146,6 +155,10 @@ func (c *Client) explain(err error, read bool) error {
 	}
 
 	endpoints := c.attempts.describe(c.endpoints.get())
+	if len(endpoints) > 1 {
+		wasNotAsked := func(e *EndpointError) bool { return e.Step == StepCall && e.Endpoint != asked }
+		endpoints = slices.DeleteFunc(endpoints, wasNotAsked)
+	}
 	if len(endpoints) == 0 {
 		return err
 	}
@@ -337,8 +350,10 @@ func explainHandshake(err error) (Step, error) {
 		cert := unverified.UnverifiedCertificates[0]
 		return StepTLS, fmt.Errorf("%w (the server's certificate is for %q, issued by %q)",
 			unverified.Err, cert.Subject, cert.Issuer)
-	case errors.As(err, &noTLS), errors.Is(err, io.EOF), isReset(err):
+	case errors.As(err, &noTLS):
 		return StepTLS, ErrNoTLS
+	case errors.Is(err, io.EOF), isReset(err):
+		return StepTLS, closedOr(ErrNoTLS)
 	case isAlert(err, alertNoApplicationProtocol),
 		strings.Contains(err.Error(), "selected ALPN"): // gRPC has no type for this error
 		return StepHTTP2, ErrNotHTTP2 // RFC 7301 §3.2
@@ -392,9 +407,17 @@ var (
 	ErrNoTLS             = errors.New("the server does not speak TLS on this port")
 	ErrRefused           = errors.New("the server refuses this client's certificate, or requires one")
 	ErrServerCertificate = errors.New("the server cannot use its own certificate")
-	ErrWantsTLS          = errors.New("the server closed a connection without TLS")
+	ErrWantsTLS          = errors.New("the server requires TLS")
 	ErrNotHTTP2          = errors.New("the server does not speak HTTP/2: a web server, or the port for etcd's peers")
 )
+
+// ErrClosed appears in [EndpointError.Err] if a new connection was closed without a response. That has two
+// usual causes, so the error also wraps one of those above.
+var ErrClosed = errors.New("the connection was closed without a response")
+
+func closedOr(cause error) error {
+	return fmt.Errorf("%w: either a proxy has no server behind it, or %w", ErrClosed, cause)
+}
 
 // checkedConn is a connection that verifies that the first bytes from the server are an HTTP/2 frame.
 // It also notifies the member's [silence] detector whenever data arrives, so that the client knows that
@@ -453,8 +476,8 @@ func checkFirstBytes(data []byte, err error, secure bool) (Step, error) {
 		return StepTLS, alert
 	case errors.Is(err, net.ErrClosed), errors.Is(err, os.ErrDeadlineExceeded):
 		return StepHTTP2, ErrSilent // gRPC gave up
-	case secure: // the server probably sent an alert, which was lost when the connection was reset
-		return StepTLS, fmt.Errorf("%w (%w)", ErrRefused, err)
+	case secure: // the server may have sent an alert, which was lost when the connection was reset
+		return StepTLS, closedOr(ErrRefused)
 	}
-	return StepHTTP2, ErrWantsTLS
+	return StepHTTP2, closedOr(ErrWantsTLS)
 }

@@ -71,7 +71,8 @@ func TestAnUnansweredCallReportsTheFailedStep(t *testing.T) {
 		{"a web server with TLS but no ALPN", withoutALPN.URL, trusting, StepHTTP2, ErrNotHTTP2.Error()},
 		{"https for http", "https://" + strings.TrimPrefix(web.URL, "http://"), trusting, StepTLS, ErrNoTLS.Error()},
 		{"https for http, as etcd 3.4 refuses it",
-			"https://127.0.0.1:" + closingPort, trusting, StepTLS, ErrNoTLS.Error()},
+			"https://127.0.0.1:" + closingPort, trusting, StepTLS, closedOr(ErrNoTLS).Error()},
+		{"a proxy without a server", "127.0.0.1:" + closingPort, nil, StepHTTP2, "either a proxy has no server"},
 		{"http for https", "http://" + member(good), nil, StepHTTP2, ErrWantsTLS.Error()},
 		{"a certificate of another authority", "https://" + member(&tls.Config{Certificates: []tls.Certificate{other.certificate("127.0.0.1")}}), trusting,
 			StepTLS, `(the server's certificate is for "CN=test", issued by "CN=test")`},
@@ -152,6 +153,23 @@ func TestAWriteThatWasSentMayTakeEffect(t *testing.T) {
 	require.Equal(t, StepConnect, unanswered.Endpoints[0].Step)
 	require.Equal(t, StepCall, unanswered.Endpoints[1].Step)
 	require.Equal(t, ErrSilent, unanswered.Endpoints[1].Err)
+}
+
+func TestOnlyTheMemberThatWasAskedIsBlamed(t *testing.T) {
+	members := []*unreliableKV{{silent: true}, {silent: true}}
+	client := open(t, Config{Endpoints: []string{serve(t, members[0]), serve(t, members[1])}, ExplainErrors: true})
+	for _, endpoint := range client.Endpoints() {
+		awaitStep(t, client, endpoint, StepCall, "")
+	}
+
+	ctx, cancel := context.WithTimeout(context.Background(), 500*time.Millisecond)
+	defer cancel()
+	_, err := client.Put(ctx, "k", "v")
+	var unanswered *UnansweredError
+	require.ErrorAs(t, err, &unanswered)
+	require.Len(t, unanswered.Endpoints, 1)
+	blamed := slices.Index(client.Endpoints(), unanswered.Endpoints[0].Endpoint)
+	require.Zero(t, members[1-blamed].calls.Load())
 }
 
 // With the caller's own credentials, the client does not see that a connection has been established. It must not
@@ -325,5 +343,5 @@ func TestAResetDuringTheHandshakeMeansNoTLS(t *testing.T) {
 	time.AfterFunc(50*time.Millisecond, func() { _ = server.Close() })
 	_, err = client.Read(make([]byte, 1))
 	_, reason := explainHandshake(err)
-	require.Equal(t, ErrNoTLS, reason)
+	require.ErrorIs(t, reason, ErrNoTLS)
 }

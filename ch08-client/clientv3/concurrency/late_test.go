@@ -3,6 +3,7 @@ package concurrency_test
 import (
 	"context"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 	"google.golang.org/grpc/codes"
@@ -115,5 +116,25 @@ func TestACampaignSurvivesALostResponse(t *testing.T) {
 	} {
 		s.network.Store(&loseResponse)
 		require.NoError(t, e.Campaign(soon(t), "v"))
+	}
+}
+
+// On a slow disk, a deletion may take longer than the first attempt is allowed to. The network pretends that it takes
+// three seconds. It fails a request with an earlier deadline, without waiting for that deadline.
+func TestUnlockSucceedsOnASlowCluster(t *testing.T) {
+	s := newServer(t)
+	slow := network(func(ctx context.Context, request any, send func(context.Context) error) error {
+		if deadline, _ := ctx.Deadline(); deletes(request) && time.Until(deadline) < 3*time.Second {
+			return context.DeadlineExceeded
+		}
+		return send(ctx)
+	})
+	s.network.Store(&slow)
+
+	own := s.session()
+	for _, session := range []*concurrency.Session{own, s.session(concurrency.WithSharedLease(own.Lease()))} {
+		m := concurrency.NewMutex(session, "lock")
+		require.NoError(t, m.Lock(soon(t)))
+		require.NoError(t, m.Unlock(soon(t)))
 	}
 }

@@ -22,8 +22,11 @@ const (
 	// retryPause is how long to wait before retrying when the cluster does not respond.
 	retryPause = 100 * time.Millisecond
 
-	// attemptTimeout limits each attempt to delete a key.
-	attemptTimeout = 2 * time.Second
+	// attemptTimeout limits the first attempt to delete a key, so that a silent member costs little time.
+	// The cluster may just be slow, however, so each further attempt gets twice as long, up to
+	// maxAttemptTimeout.
+	attemptTimeout    = 2 * time.Second
+	maxAttemptTimeout = 16 * time.Second
 )
 
 // ErrSessionExpired is returned if a session's lease has ended while the session was waiting for a lock
@@ -58,7 +61,7 @@ func (s *Session) remove(ctx context.Context, there clientv3.Cmp) (*pb.ResponseH
 		before := r
 		r = &removal{condition: there, done: make(chan struct{})}
 		s.removals[key] = r
-		go s.run(context.WithoutCancel(ctx), r, before)
+		go s.run(ctx, r, before)
 	}
 	s.mu.Unlock()
 
@@ -80,9 +83,15 @@ func (s *Session) run(ctx context.Context, r, before *removal) {
 		<-before.done
 	}
 
-	r.header, r.err = s.tryRemove(ctx, r.condition)
+	// A shared session makes only one attempt, so that attempt may last for as long as its caller waits.
+	timeout := maxAttemptTimeout
+	if !s.shared || ctx.Err() != nil {
+		ctx, timeout = context.WithoutCancel(ctx), attemptTimeout
+	}
+	r.header, r.err = s.tryRemove(ctx, r.condition, timeout)
 	for mayHaveTakenEffect(r.err) && !s.shared && pause(s.client.Ctx()) {
-		r.header, r.err = s.tryRemove(ctx, r.condition)
+		timeout = min(2*timeout, maxAttemptTimeout)
+		r.header, r.err = s.tryRemove(ctx, r.condition, timeout)
 	}
 
 	s.mu.Lock()
@@ -92,8 +101,8 @@ func (s *Session) run(ctx context.Context, r, before *removal) {
 	}
 }
 
-func (s *Session) tryRemove(ctx context.Context, there clientv3.Cmp) (*pb.ResponseHeader, error) {
-	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
+func (s *Session) tryRemove(ctx context.Context, there clientv3.Cmp, timeout time.Duration) (*pb.ResponseHeader, error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	r, err := s.client.Txn(ctx).If(there).Then(clientv3.OpDelete(string(there.KeyBytes()))).Commit()
 	return (*pb.TxnResponse)(r).GetHeader(), err

@@ -16,9 +16,13 @@ import (
 // command. It returns "" if it has nothing to suggest.
 func adviceOn(err error) string {
 	for _, known := range knownErrors {
-		if errors.Is(err, known.err) {
-			return known.advice
+		if !errors.Is(err, known.err) {
+			continue
 		}
+		if errors.Is(err, clientv3.ErrClosed) {
+			return "if there is a proxy, check its server; otherwise " + known.advice
+		}
+		return known.advice
 	}
 
 	if isV2Usage(err) {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -182,9 +183,20 @@ func (c *ctl) keepAlive(client *clientv3.Client, id clientv3.LeaseID) error {
 	}
 }
 
-// renewNow renews the lease once, waiting at most --command-timeout for the response.
+// renewNow renews the lease once, waiting at most --command-timeout for the response. A member that
+// has no leader would use up that time, so renewNow moves on to the next member.
 func (c *ctl) renewNow(client *clientv3.Client, id clientv3.LeaseID) (*clientv3.LeaseKeepAliveResponse, error) {
 	ctx, cancel := c.globals.context()
 	defer cancel()
-	return client.KeepAliveOnce(ctx, id)
+	for {
+		r, err := client.KeepAliveOnce(clientv3.WithRequireLeader(ctx), id)
+		if !errors.Is(err, rpctypes.ErrNoLeader) {
+			return r, err
+		}
+		select {
+		case <-time.After(100 * time.Millisecond):
+		case <-ctx.Done():
+			return nil, err
+		}
+	}
 }

@@ -57,6 +57,8 @@ func (c *ctl) memberAdd() *cobra.Command {
 			switch {
 			case len(args) < 1:
 				return badArgs("member name not provided")
+			case len(args) > 1 && strings.HasPrefix(args[1], "http"):
+				return badArgs("too many arguments, did you mean --peer-urls=%s", args[1])
 			case len(args) > 1:
 				return badArgs("too many arguments")
 			case len(urls) == 0:

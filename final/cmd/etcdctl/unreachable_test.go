@@ -2,9 +2,11 @@ package main
 
 import (
 	"context"
+	"net"
 	"os"
 	"os/exec"
 	"regexp"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -13,6 +15,9 @@ import (
 
 	"insideetcd/ch01-intro/support/testenv/loopback"
 	"insideetcd/ch08-client/clientv3"
+	"insideetcd/ch08-client/v3rpc"
+	"insideetcd/ch08-client/v3rpc/v3rpctest"
+	"insideetcd/final/embed"
 )
 
 // When no server is listening, our etcdctl must print the same text and exit with the same status as Debian's.
@@ -101,4 +106,31 @@ func TestWithoutACommandTimeoutTheFirstResponseIsAwaited(t *testing.T) {
 	})
 	require.NoError(t, err)
 	require.Equal(t, "late response", got)
+}
+
+// The first endpoint is a member without a leader, which would keep a renewal waiting. The client picks its first
+// member at random, so the command runs several times.
+func TestARenewalAvoidsAMemberWithoutALeader(t *testing.T) {
+	cfg := embed.NewConfig()
+	cfg.Dir, cfg.Logger = t.TempDir(), quiet
+	cfg.ListenPeerUrls[0].Host, cfg.ListenClientUrls[0].Host = "127.0.0.1:0", "127.0.0.1:0"
+	cfg.InitialCluster = "default=http://localhost:2380,absent=http://" + loopback.Free(t)
+	cutOff, err := embed.StartEtcd(cfg)
+	require.NoError(t, err)
+	defer cutOff.Close()
+
+	// A member serves its own port only once it is ready.
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	server := v3rpc.NewServer(cutOff.Server, v3rpc.Options{})
+	go func() { _ = server.Serve(l) }()
+	defer server.Stop()
+
+	healthy := v3rpctest.Start(t)
+	lease, err := v3rpctest.Client(t, healthy).Grant(t.Context(), 600)
+	require.NoError(t, err)
+	endpoints, id := l.Addr().String()+","+healthy, strconv.FormatInt(int64(lease.ID), 16)
+	for range 10 {
+		prints(t, exitSuccess, "--endpoints", endpoints, "lease", "keep-alive", "--once", id)
+	}
 }
