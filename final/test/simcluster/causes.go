@@ -99,6 +99,7 @@ func (p *process) checkRaftWaits(e position) {
 }
 
 // checkPeers checks that the member's transport has exactly the other members that it knows of, at their URLs.
+// A member that has joined may also have peers whose addition it has yet to apply.
 func (p *process) checkPeers(index uint64) {
 	want, got := map[ids.ID]string{}, map[ids.ID]string{}
 	for _, m := range p.server.Cluster().Members() {
@@ -107,7 +108,10 @@ func (p *process) checkPeers(index uint64) {
 		}
 	}
 	for id, u := range p.transport.Peers() {
-		got[id] = u.String()
+		isEarly := p.isJoining && want[id] == "" && !p.server.Cluster().IsIDRemoved(id)
+		if !isEarly {
+			got[id] = u.String()
+		}
 	}
 
 	if p.alive.Err() == nil && !maps.Equal(want, got) {

@@ -89,6 +89,9 @@ func New(conditions Conditions, dir string, log *slog.Logger) (*Cluster, error) 
 		c.members = append(c.members, m)
 	}
 
+	if conditions.HasUndialableFounder {
+		c.BlockDials(oneOf(c.random, c.members...).Name)
+	}
 	for _, m := range c.members {
 		c.Slow(m.Name, 0)
 		if err := errors.Join(c.Erase(m.Name), c.Start(m.Name)); err != nil {
@@ -165,6 +168,29 @@ func (c *Cluster) routesOf(name string) []route {
 		routes = append(routes, route{name, m.Name}, route{m.Name, name})
 	}
 	return routes
+}
+
+// BlockDials implements [storm.Simulation].
+func (c *Cluster) BlockDials(name string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.member(name).isUndialable = true
+}
+
+// dropsDials reports whether addr is the peer port of a member that cannot be dialed. It also ends that fault
+// if the member has heard from a leader.
+func (c *Cluster) dropsDials(addr string) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, m := range c.members {
+		if p := m.process; p != nil && p.server != nil && p.server.Leader() != 0 {
+			m.isUndialable = false
+		}
+		if m.PeerURL == "http://"+addr {
+			return m.isUndialable
+		}
+	}
+	return false
 }
 
 // Reset implements [storm.Simulation].

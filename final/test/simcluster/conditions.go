@@ -19,6 +19,9 @@ type Conditions struct {
 	// HasWALDisk is true if the write-ahead log has a disk of its own, which is then the only one to get slow.
 	HasWALDisk bool
 
+	// HasUndialableFounder is true if nobody can dial one of the members until it has heard from a leader.
+	HasUndialableFounder bool
+
 	// MessageBytes limits the entries that Raft sends or applies in one batch. If it is 0, etcd's limit applies.
 	MessageBytes uint64
 
@@ -72,7 +75,23 @@ func Choose(seed uint64) Conditions {
 	if r.IntN(4) == 0 {
 		c.shortenQueues(r)
 	}
+	c.addPartialFaults(r, hasCheckpoints)
 	return c
+}
+
+// addPartialFaults gives some seeds a member that only half works. Such a fault is the only one in its round, so it
+// is listed several times to come up often enough.
+func (c *Conditions) addPartialFaults(r *rand.Rand, hasCheckpoints bool) {
+	c.HasUndialableFounder = r.IntN(5) == 0
+
+	var partial []storm.Fault
+	switch choice := r.IntN(5); {
+	case choice == 0:
+		partial = append(partial, storm.UndialableJoiner)
+	case choice < 3 && !hasCheckpoints: // as in etcd, a renewal that clears a checkpoint waits for the disk
+		partial = append(partial, storm.SlowLeader)
+	}
+	c.Storm.Faults = append(c.Storm.Faults, slices.Repeat(partial, 1+2*len(c.Storm.Faults))...)
 }
 
 // chooseOutbox chooses the size of the watch streams' outboxes. With a single byte, they hold one response at a time.

@@ -33,7 +33,7 @@
 //   - A commit index reaches the disk only after the entries or the snapshot that it covers.
 //   - Raft does not move past a membership change until the change has been applied.
 //   - All members are in the same state after the same entry, even after a restart or a snapshot.
-//   - After every entry, a member's transport has exactly the other members as its peers.
+//   - After every entry, a member's transport has the other members as its peers, and no removed one.
 //   - No received database is purged too early.
 //   - A clean shutdown ends in time, and leaves no goroutine behind.
 //
@@ -43,6 +43,9 @@
 //
 //   - Computing takes no time, and a member cannot be paused. Only the storm on processes does that.
 //   - A cut affects all connections between two hosts. No connection falls silent while new ones work.
+//   - A member is undialable only from the moment at which it founds or joins the cluster until it hears from a
+//     leader, and no other fault happens meanwhile. As in etcd, it could not receive a snapshot. A new member is never
+//     unable to dial, because it would then stay out on purpose (EMPTIED-MEMBER in final/DIFFERS.md).
 //   - All members share one clock, so clocks never drift or jump.
 //   - Only the write-ahead log loses unsynced writes. The database needs a real file, and the snapshots are in the
 //     same directory. The simulator of chapter 5 cuts the power while snapshots are written.
@@ -69,8 +72,9 @@
 //     and a waiter may never get a released lock. The majority rule therefore applies only to a mutex that requires
 //     a leader, and not to the Lock service.
 //   - If tokens expire sooner than requests time out, such a read never ends. Tokens therefore last 8 seconds or more.
-//   - A stream renews one lease at a time. A forwarded renewal waits until the leader has applied what is committed,
-//     and with checkpoints it also waits for a commit of its own. A seed has only as many leases as that allows.
+//   - A stream renews one lease at a time. A renewal may have to be forwarded, and with checkpoints it also waits
+//     for a commit of its own. A seed has only as many leases as that allows, and with checkpoints it does not
+//     promise that they survive a leader whose disk is slow.
 //   - A renewal waits for the request timeout if it was forwarded to a leader that has fallen silent. A client also
 //     needs seconds to get away from a member that is cut off or silent. A lease with a shorter TTL may expire, as may
 //     any lease while the leader's database stalls.

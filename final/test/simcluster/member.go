@@ -39,11 +39,14 @@ type member struct {
 	// These fields are guarded by cluster.mu.
 	process             *process // nil while the member is down on purpose
 	slowDisk, slowApply delay
+	isUndialable        bool
 }
 
 // A process is one run of a server, from its start until it stops or crashes.
 type process struct {
 	*member
+	isJoining bool // whether it was started with --initial-cluster-state=existing
+
 	fs   fileSystem
 	stop context.CancelFunc // asks the server to shut down
 	done chan struct{}      // closed when it has done so
@@ -73,7 +76,7 @@ func (c *Cluster) Start(name string) error {
 		m.powerOn = nil
 	}
 
-	p := &process{member: m, done: make(chan struct{})}
+	p := &process{member: m, done: make(chan struct{}), isJoining: m.clusterState == "existing"}
 	p.fs = fileSystem{p, m.walDisk, m.synced}
 	p.alive, p.crash = context.WithCancel(context.Background())
 	ctx, stop := context.WithCancel(p.alive)
@@ -169,6 +172,11 @@ func (p *process) listen(u url.URL) (net.Listener, error) {
 }
 
 func (p *process) dial(ctx context.Context, network, addr string) (net.Conn, error) {
+	if p.cluster.dropsDials(addr) {
+		<-ctx.Done()
+		return nil, ctx.Err()
+	}
+
 	conn, err := p.cluster.network.Host(p.Name).DialContext(ctx, network, addr)
 	if err == nil && p.alive.Err() != nil {
 		conn.Close()

@@ -58,6 +58,10 @@ type Simulation interface {
 	// CutClients holds back the data between a member and its clients.
 	CutClients(name string) (heal func())
 
+	// BlockDials makes every dial to the member's peer port hang, as behind a firewall that drops packets. The
+	// member can still dial the others. The fault lasts until the member's next process has heard from a leader.
+	BlockDials(name string)
+
 	// Reset breaks all of the member's connections, as a firewall might. Data in flight is lost.
 	Reset(name string)
 

@@ -3,6 +3,7 @@ package storm
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"net/http"
 	"sync"
@@ -87,8 +88,11 @@ func (s *storm) connect(ctx context.Context) (err error) {
 		s.settledTerm.Store(r.Header.RaftTerm)
 		return nil
 	})
-	if err != nil || !s.Auth {
-		return err
+	if err != nil {
+		return fmt.Errorf("waiting for all members to serve: %w", err)
+	}
+	if !s.Auth {
+		return nil
 	}
 	return s.enableAuth(ctx)
 }

@@ -59,7 +59,7 @@
 // With the election timeout of [Flags], the stream is blocked for at most:
 //
 //	 3.5 s  if a member is killed or a follower is cut off, and during a compaction, a defragmentation, a backup,
-//	        a leadership transfer or a rolling restart
+//	        a leadership transfer or a rolling restart, and while the leader's disk is slow without stalling
 //	 7 s    if the leader is cut off
 //	15.5 s  if a member loses power
 //

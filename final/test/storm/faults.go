@@ -219,6 +219,21 @@ func slowDisk(ctx context.Context, in *Injection) (string, error) {
 	})
 }
 
+// SlowLeader delays every sync of the leader, for long enough that a lease could expire. The disk does not stall,
+// so renewed leases have to survive.
+var SlowLeader = Fault{Name: "slow-leader", Do: slowLeader, outage: failover, isAlone: true}
+
+func slowLeader(ctx context.Context, in *Injection) (string, error) {
+	leader, delay := in.leader(ctx), in.millis(150, 400) // at the upper end, the leader hands over
+	if leader == nil {
+		return "", nil
+	}
+	in.duration = seconds(in.leases.ttl) + 2*electionTimeout
+	return in.during(ctx, leader.Name, func(ctx context.Context) bool {
+		return in.cluster.SlowDisk(ctx, leader.Name, delay)
+	})
+}
+
 // slowApply slows down a member's apply loop, often so much that it stalls. If the queues are short, the stall
 // may outlast the request timeout, after which a member with a full queue rejects proposals and stops leading.
 func slowApply(ctx context.Context, in *Injection) (string, error) {

@@ -163,6 +163,17 @@ func replace(ctx context.Context, in *Injection) (string, error) {
 	})
 }
 
+// UndialableJoiner replaces a member with one that its peers cannot dial. It needs a [Simulation].
+var UndialableJoiner = Fault{Name: "undialable-joiner", Do: undialableJoiner, isAlone: true}
+
+func undialableJoiner(ctx context.Context, in *Injection) (string, error) {
+	return in.replaceAfter(ctx, func(name string) error {
+		in.cluster.Kill(name)
+		in.simulation.BlockDials(name)
+		return nil
+	})
+}
+
 // replaceAfter calls harm with the victim's name. It then removes the victim from the cluster, and adds a new,
 // empty member at the same address.
 func (in *Injection) replaceAfter(ctx context.Context, harm func(name string) error) (string, error) {
