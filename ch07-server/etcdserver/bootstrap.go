@@ -3,6 +3,7 @@ package etcdserver
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"log/slog"
 	"net/http"
@@ -139,6 +140,9 @@ func bootstrap(cfg *ServerConfig, log *durable.Log) (*bootstrapped, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := checkSecondLog(cfg, be.ConsistentIndex()); err != nil {
+		return nil, errors.Join(err, be.Close())
+	}
 
 	b := &bootstrapped{log: log, be: be}
 	if err := b.open(cfg); err != nil {
@@ -159,10 +163,6 @@ func openBackend(cfg *ServerConfig) (backend.Backend, error) {
 func (b *bootstrapped) open(cfg *ServerConfig) error {
 	hasLog, err := b.log.Exist()
 	if err != nil {
-		return err
-	}
-
-	if err := checkSecondLog(cfg, b.be.ConsistentIndex()); err != nil {
 		return err
 	}
 
