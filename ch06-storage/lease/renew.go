@@ -94,6 +94,11 @@ func (s *lessor) clearCheckpointAndRenew(ctx context.Context, id ID) (int64, <-c
 		if err := cp.clear(ctx, ids); err != nil {
 			return 0, nil, fmt.Errorf("lease: cannot renew lease %x: clearing its checkpoint: %w", uint64(id), err)
 		}
+
+		// On a slow disk, the last confirmation has run out by now. Starting over would mean clearing again.
+		if err := s.confirm(ctx); err != nil {
+			return 0, nil, err
+		}
 	}
 	return s.tryRenew(id, true)
 }

@@ -313,7 +313,7 @@ func (b *bootstrapped) loadLog(cfg *ServerConfig) (found durable.Found, err erro
 
 	if b.be.ConsistentIndex() < sn.Metadata.Index && b.logHasAllKeys() {
 		cfg.logger().Warn("the database is missing or out of date, so the whole log is replayed; "+
-			"any keys that 'etcdctl migrate' has added will be missing", "path", cfg.BackendPath())
+			"keys from 'etcdctl migrate' or from a copied database will be missing", "path", cfg.BackendPath())
 		sn = raftpb.Snapshot{}
 	}
 	if err := b.recoverSnapshotBackend(cfg, sn); err != nil {

@@ -230,8 +230,10 @@ func (d *duties) revokeNow(id lease.ID) {
 func (d *duties) revokeExpired(ctx context.Context, id lease.ID) {
 	// Read the term first, so that revokeInTerm fails if the term changes during the confirmation.
 	term := d.server.Term()
-	if d.server.awaitLease(ctx, id) != nil { // a client may have revoked the lease, and granted it again
-		return // the lessor will report the lease again
+
+	// A client may have revoked the lease and granted it again, in entries that are not applied yet.
+	if d.server.applied.wait(ctx, d.server.knownCommitIndex()) != nil {
+		return
 	}
 	expired, err := d.lessor.ConfirmExpired(ctx, id)
 	if err == nil && !expired {
@@ -260,6 +262,9 @@ func (d *duties) revokeInTerm(ctx context.Context, term uint64, id lease.ID) err
 	return err
 }
 
+// confirmationPrefix distinguishes the ReadIndex requests of ConfirmLeadership from those of the read loop.
+const confirmationPrefix = "leadership"
+
 // ConfirmLeadership implements [lease.Leadership]. It returns nil once a quorum has confirmed that
 // this member is the leader.
 //
@@ -267,7 +272,8 @@ func (d *duties) revokeInTerm(ctx context.Context, term uint64, id lease.ID) err
 // On a slow disk, that can take longer than a confirmation is valid.
 func (d *duties) ConfirmLeadership(ctx context.Context) error {
 	s, id := d.server, d.server.callers.ids.Next()
-	ask := func() error { return s.r.ReadIndex(ctx, binary.BigEndian.AppendUint64(nil, id)) }
+	request := binary.BigEndian.AppendUint64([]byte(confirmationPrefix), id)
+	ask := func() error { return s.r.ReadIndex(ctx, request) }
 	if _, err := s.awaitInTerm(ctx, s.r.confirmations, id, ask); err != nil {
 		return err
 	}

@@ -77,8 +77,8 @@ func (s *EtcdServer) RenewHere(ctx context.Context, id lease.ID) (ttl int64, err
 	return s.machine.Lessor().Renew(ctx, id)
 }
 
-// awaitLease waits until this leader has applied any committed entry that grants or revokes the lease.
-// Otherwise it could renew a lease that a follower has already reported as revoked (regression L2).
+// awaitLease waits until this leader has applied any grant or revocation of the lease that a follower may
+// have applied. Otherwise it could renew a lease that the follower has reported as revoked (regression L2).
 //
 // It does not wait for other entries. A leader with a slow disk is always behind its followers, and a
 // stream that waited for every renewal would lose its leases.
@@ -204,7 +204,7 @@ func (s *EtcdServer) waitCommitted(ctx context.Context) error {
 	if s.isStopping() {
 		return ErrStopped
 	}
-	index := max(s.CommittedIndex(), s.r.commitIndexSentAsLeader())
+	index := s.knownCommitIndex()
 	if s.AppliedIndex() >= index {
 		return nil
 	}
@@ -223,4 +223,9 @@ func (s *EtcdServer) waitCommitted(ctx context.Context) error {
 	case <-s.ctx.Done():
 		return ErrStopped
 	}
+}
+
+// knownCommitIndex returns the commit index, including entries that only the followers have saved so far.
+func (s *EtcdServer) knownCommitIndex() uint64 {
+	return max(s.CommittedIndex(), s.r.commitIndexSentAsLeader())
 }

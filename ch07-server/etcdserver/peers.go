@@ -22,7 +22,8 @@ var ErrRemoved = errors.New("etcdserver: the member has been permanently removed
 
 // connect starts the transport and adds the known members to it. If this member is joining a
 // cluster, remotes lists the existing members, which are not in this member's own list yet. As in etcd,
-// they become peers immediately, so this member receives the log even if nobody can dial it.
+// they become peers immediately, so this member receives entries even if nobody can dial it. To receive
+// a snapshot, it has to accept connections.
 func (s *EtcdServer) connect(remotes []*membership.Member) error {
 	s.selfStats = stats.NewServerStats(s.Cfg.Name, s.id.String())
 	s.peerStats = stats.NewLeaderStats(s.id.String())

@@ -1,6 +1,7 @@
 package etcdserver
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -16,6 +17,7 @@ import (
 	"insideetcd/ch03-etcdraft/raftpb"
 	"insideetcd/ch05-wal-snap/durable"
 	"insideetcd/ch05-wal-snap/snap"
+	"insideetcd/ch07-server/apply"
 	"insideetcd/ch07-server/membership"
 )
 
@@ -330,10 +332,10 @@ func (r *raftNode) report(rd raft.Ready, h raftReadyHandler) {
 		r.term.Store(rd.HardState.Term)
 	}
 	for _, response := range rd.ReadStates {
-		id := requestIDOf(response.RequestCtx)
-		r.cfg.Hop.At(hop.Confirmed, hop.IDs{Request: id})
-		if confirmation := r.confirmations.forget(id); confirmation != nil {
-			close(confirmation)
+		request, isConfirmation := bytes.CutPrefix(response.RequestCtx, []byte(confirmationPrefix))
+		r.cfg.Hop.At(hop.Confirmed, hop.IDs{Request: requestIDOf(request)})
+		if isConfirmation {
+			r.confirmations.trigger(requestIDOf(request), apply.Result{})
 		} else {
 			r.offerReadState(response)
 		}

@@ -239,6 +239,10 @@ func TestTheNewestReadStateIsKept(t *testing.T) {
 	ready := raft.Ready{ReadStates: []raft.ReadState{{Index: 7}, {Index: 8}}}
 	require.NoError(t, m.r.handleNow(ready, &recordingHandler{}))
 	require.EqualValues(t, 8, (<-m.r.readStateC).Index, "the last read state in a Ready must be kept")
+
+	abandoned := raft.ReadState{Index: 10, RequestCtx: []byte(confirmationPrefix + "12345678")}
+	m.r.report(raft.Ready{ReadStates: []raft.ReadState{{Index: 9}, abandoned}}, m)
+	require.EqualValues(t, 9, (<-m.r.readStateC).Index, "a confirmation must not displace the read loop's response")
 }
 
 // A linearizable read waits until the leader has confirmed its read index, and a serializable read does not. A

@@ -210,7 +210,7 @@ func TestRenewedLeasesSurviveASlowDisk(t *testing.T) {
 		sync       time.Duration
 		allAreSlow bool
 	}{
-		{sync: 100 * time.Millisecond}, {sync: 500 * time.Millisecond}, {sync: 2 * time.Second},
+		{sync: 300 * time.Millisecond}, {sync: 500 * time.Millisecond}, {sync: 2 * time.Second},
 		{sync: 500 * time.Millisecond, allAreSlow: true},
 	} {
 		withDisks(t, func(t *testing.T, members []*EtcdServer, _ func(*EtcdServer) *stuckDisk) {
@@ -275,5 +275,42 @@ func TestALeaseRequestFollowsTheLeadership(t *testing.T) {
 		stick(old)
 		grant(t, others[0], 7, 60)
 		require.EqualValues(t, 60, timeToLive(t, old, 7).GrantedTTL)
+	})
+}
+
+// Clearing a checkpoint takes longer than a confirmation of the leadership is valid. The renewal must still end.
+func TestASlowDiskClearsACheckpointOnce(t *testing.T) {
+	withCheckpoints := func(cfg ServerConfig) ServerConfig {
+		cfg.UnsafeNoFsync, cfg.EnableLeaseCheckpoint, cfg.LeaseCheckpointInterval = false, true, 5*time.Second
+		return withoutSnapshots(cfg)
+	}
+	inClusterOf(t, 1, withCheckpoints, func(t *testing.T, _ *testCluster, members []*EtcdServer) {
+		grant(t, members[0], 7, 30)
+		time.Sleep(10 * time.Second)
+		slowSyncs(members[0], 1500*time.Millisecond)
+		defer slowSyncs(members[0], 0)
+		_, err := members[0].LeaseRenew(t.Context(), 7)
+		require.NoError(t, err)
+	})
+}
+
+// A lease expires while the entries that revoke it and grant it again are waiting to be applied.
+func TestAnExpiryDoesNotRevokeALeaseThatWasGrantedAgain(t *testing.T) {
+	var b brake
+	withBrake := func(cfg ServerConfig) ServerConfig {
+		cfg.Hop = b.hop
+		return withoutSnapshots(cfg)
+	}
+	inClusterOf(t, 1, withBrake, func(t *testing.T, _ *testCluster, members []*EtcdServer) {
+		s := members[0]
+		grant(t, s, 7, 5)
+		time.Sleep(4 * time.Second)
+		time.AfterFunc(2*time.Second, b.hold(t.Context()))
+		go s.LeaseRevoke(t.Context(), &pb.LeaseRevokeRequest{ID: 7})
+		synctest.Wait()
+		grant(t, s, 7, 600)
+
+		time.Sleep(time.Second)
+		require.EqualValues(t, 600, timeToLive(t, s, 7).GrantedTTL)
 	})
 }

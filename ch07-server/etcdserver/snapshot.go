@@ -80,7 +80,7 @@ func (s *snapshots) begin(applied uint64) bool {
 func (s *snapshots) save(state statemachine.Snapshot) error {
 	defer s.saving.Store(false)
 	if len(state.ConfState.Voters) == 0 {
-		panic(fmt.Sprintf("etcdserver: snapshot %d would name no voter: no member could start from it", state.Index))
+		return nil // the log of a backup names no voter until its end, and nobody could start from this snapshot
 	}
 
 	data, err := state.Encode()

@@ -59,6 +59,16 @@ func TestASnapshotIsSavedAfterSnapshotCountEntries(t *testing.T) {
 	require.NoError(t, m.Err())
 }
 
+// The log of a backup has no configuration changes until --force-new-cluster appends them.
+func TestNoSnapshotIsSavedWithoutVoters(t *testing.T) {
+	cfg := quietConfig(t)
+	cfg.SnapshotCount = 10
+	m := newManualServer(t, cfg)
+	m.commit(puts(t, 11)...)
+	require.Empty(t, snapshotFiles(t, cfg))
+	require.NoError(t, m.Err())
+}
+
 // A snapshot is also due when the entries since the last one add up to snapshotBytes, however few they are. The
 // test sets that count 2,000 bytes below the limit, so the second put of 1,000 bytes triggers a snapshot.
 func TestASnapshotIsSavedAfterEnoughBytes(t *testing.T) {
