@@ -28,8 +28,8 @@ import (
 //	U1. entries[i].Index == offset + i.
 //	U2. offset - 1 ≤ Storage's LastIndex, unless a snapshot is pending.
 //	U3. If a snapshot is pending, offset is greater than its index.
-//	U4. Entries that have been handed out in a Ready are never overwritten in place, because the
-//	    application may still be reading them.
+//	U4. Entries that have been handed out in a Ready, or put in a message, are never overwritten in
+//	    place, because the application may still read them.
 //	U5. offset ≤ offsetInProgress ≤ offset + len(entries).
 type unstable struct {
 	snapshot *pb.Snapshot // a snapshot waiting to be saved, or nil

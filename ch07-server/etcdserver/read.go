@@ -24,7 +24,9 @@ const readRetryInterval = 500 * time.Millisecond
 //  1. A read that begins during a round waits for the next round, because the current round's index
 //     may be too old for that read.
 //  2. A round accepts only responses to its own requests (regression R1).
-//  3. A round fails if the leader changes (regression R2).
+//  3. A round that is still waiting for a response fails if the leader changes (regression R2). If the
+//     response is ready at the same moment, the round may use it. That is safe, because every request
+//     has a new ID, so the leader was confirmed after the round's reads began.
 type readers struct {
 	lg      *slog.Logger
 	raft    *raftNode

@@ -54,7 +54,9 @@ func TestAPutDoesNotChangeThePast(t *testing.T) {
 		s := example(t)
 		past := s.Timeline()
 		r.PrevKv = true
+		want := show(s.get(string(r.Key)))
 		previous := s.putWith(r).PrevKv
+		expect(s, ruleResponse, "PrevKv", want, show(previous))
 		_, added, _ := strings.Cut(s.Timeline(), "delete b\n")
 
 		s.overwrite(&mvccpb.KeyValue{Key: r.Key, Value: r.Value}, previous)

@@ -64,7 +64,8 @@ func TestAVoteIsSavedBeforeItIsSent(t *testing.T) {
 	s.Receive(3, 2, newer)
 	s.Receive(2, 2, newer)
 	out := s.Output()
-	_, afterSave := servers.Sent(out, paper.KindRequestVoteReply)
+	replies, afterSave := servers.Sent(out, paper.KindRequestVoteReply)
+	expect(s, ruleAnswer, lang.Text{EN: "replies to", ZH: "回應的接收方"}, "[2 3 3]", servers.Receivers(replies))
 	expect(s, ruleSaved, lang.Text{EN: "all replies wait for the save", ZH: "回應是否都等到落盤才發出"}, true, afterSave)
 	saved := paper.HardState{}
 	if out.Save.State != nil {

@@ -80,6 +80,7 @@ func TestEarlierPreVotesDoNotCount(t *testing.T) {
 	}
 
 	s.Receive(4, 2, granted)
+	expect(s, ruleCount, labelRole, paper.Candidate, s.Status().Role)
 	s.Receive(4, 3, &paper.RequestVoteReply{VoteGranted: true})
 	s.Ticks(servers.Timeout)
 	expect(s, ruleAsk, labelRole, paper.PreCandidate, s.Status().Role)

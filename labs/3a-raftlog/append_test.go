@@ -123,6 +123,7 @@ func TestAConflictReplacesTheTail(t *testing.T) {
 }
 
 // The slice of entries in a Ready must never change, even if a new leader replaces those entries during the write.
+// The same goes for the entries in a message.
 func TestAReadyIsNotChangedLater(t *testing.T) {
 	label := lang.Text{EN: "entries that were handed out", ZH: "已經透過Ready交出的條目"}
 	for _, c := range conflicts {
@@ -146,6 +147,19 @@ func TestAReadyIsNotChangedLater(t *testing.T) {
 	n.receiveAppend(2, 1, 5, 1, 1)
 	all := slices.Concat(first.Entries, second.Entries, third.Entries)
 	expect(n, ruleUnchanged, label, show(entries(2, 1, 1, 1, 1)), show(all))
+
+	// Node 1 is deposed before any Ready has handed out its entries 2 and 3, but it has already put them in a MsgApp.
+	for _, terms := range [][]uint64{{3}, {2, 3}} {
+		n := start(t, 1, 1)
+		require.NoError(t, n.Campaign())
+		n.receive(pb.Message{Type: pb.MsgVoteResp, From: 2, Term: 2})
+		require.NoError(t, n.Propose([]byte("x")))
+		n.receive(pb.Message{Type: pb.MsgHeartbeatResp, From: 2, Term: 2})
+		n.Tell(lang.Text{EN: "as the leader, it puts 2/t2 and 3/t2 in a MsgApp", ZH: "它作為Leader，把2/t2和3/t2放進了一個MsgApp"})
+		n.receiveAppend(3, 3, 1, 1, terms...)
+		label := lang.Text{EN: "entries in that MsgApp", ZH: "這個MsgApp中的條目"}
+		expect(n, ruleUnchanged, label, "[2/t2 3/t2]", show(n.answer(pb.MsgApp).Entries))
+	}
 }
 
 // Entries are replaced while they are being written to disk. When that disk write finishes, the node must not

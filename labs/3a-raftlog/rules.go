@@ -38,8 +38,8 @@ var (
 		ZH: "不能有空缺：如果新條目和日誌末尾之間有空缺，truncateAndAppend必須panic（任務3A.2）",
 	})
 	ruleUnchanged = explain.Rule(lang.Text{
-		EN: "U4: entries that were handed out in a Ready are never overwritten (ch03-etcdraft/raft/unstable.go)",
-		ZH: "U4：條目一旦透過Ready交給上層程式，就不能原地修改；覆蓋時要換一個新陣列（ch03-etcdraft/raft/unstable.go）",
+		EN: "U4: entries that were handed out in a Ready, or put in a message, are never overwritten (ch03-etcdraft/raft/unstable.go)",
+		ZH: "U4：條目一旦透過Ready交給上層程式，或者放進了訊息，就不能原地修改；覆蓋時要換一個新陣列（ch03-etcdraft/raft/unstable.go）",
 	})
 	ruleOffsets = explain.Rule(lang.Text{
 		EN: "U5: offsetInProgress is never below offset, not even after stableTo (ch03-etcdraft/raft/unstable.go)",

@@ -120,8 +120,7 @@ func TestAnErrorEndsTheSave(t *testing.T) {
 	for _, row := range saves {
 		for failing := 1; failing <= len(row.calls); failing++ {
 			r := newRecorder(t, failing)
-			expect(r, ruleError, lang.Text{EN: "the error is returned", ZH: "是否傳回了這個錯誤"},
-				true, errors.Is(r.saveReady(row.rd), errDisk))
+			r.expectError(errDisk, r.saveReady(row.rd))
 			expect(r, ruleError, lang.Text{EN: "number of calls to log", ZH: "呼叫log的次數"}, failing, len(r.calls))
 			expect(r, ruleError, "storage", untouched, r.inStorage())
 		}
@@ -133,7 +132,13 @@ func TestAnErrorEndsTheSave(t *testing.T) {
 		EN: "storage has a snapshot up to 9, and refuses one up to 5",
 		ZH: "storage中的快照已經涵蓋到條目9，再存入只涵蓋到條目5的快照就會出錯",
 	})
-	err := raft.SaveReady(withSnapshot, r, newer)
-	expect(r, ruleError, lang.Text{EN: "the error is returned", ZH: "是否傳回了這個錯誤"},
-		true, errors.Is(err, raft.ErrSnapOutOfDate))
+	r.expectError(raft.ErrSnapOutOfDate, raft.SaveReady(withSnapshot, r, newer))
+}
+
+// expectError checks that got is want, or wraps it.
+func (r *recorder) expectError(want, got error) {
+	if !errors.Is(got, want) {
+		label := lang.Text{EN: "returned error (only %w may wrap it)", ZH: "傳回的錯誤（如果要包裝，只能用%w）"}
+		expect(r, ruleError, label, fmt.Sprintf("errors.Is(err, %q)", want), got)
+	}
 }

@@ -58,13 +58,15 @@ func checkChangesAtTheLeader(t *testing.T) {
 		expect(n, ruleLeave, labelLastIndex, 5, n.lastIndex())
 	}
 
-	// A leader that becomes the only voter confirms a waiting read by itself.
+	// A leader that becomes the only voter confirms a waiting read by itself, and also a learner's read.
 	n := lead(t, three)
 	n.read("a")
 	n.change(pb.ConfChangeTransitionAuto, "r2")
-	n.change(pb.ConfChangeTransitionAuto, "r3")
-	n.settle()
-	n.expectAnswered(ruleQuorum, "a@4")
+	n.change(pb.ConfChangeTransitionAuto, "l3")
+	n.readFrom(3, "b")
+	n.apply() // The only voter sends nothing while it saves a Ready.
+	n.apply()
+	n.expectAnswered(ruleQuorum, "a@4", "b@4→3")
 
 	// Responses from before a change still count after it, including that of a learner that becomes a voter.
 	n = lead(t, five)

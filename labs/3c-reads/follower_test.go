@@ -58,4 +58,13 @@ func TestAFollowerReportsTheAnswers(t *testing.T) {
 	}
 	n.settle()
 	n.expectAnswered(ruleReport, "a@2", "b@9", "c@9", "a@1")
+
+	n.Tell(lang.Text{
+		EN: "node 3, the leader of term 2, answers d with index 4; this is its first message",
+		ZH: "節點3是任期2的Leader，它發來的第一個訊息就是回應：d的索引是4",
+	})
+	m := request(3, "d")
+	m.Type, m.Term, m.Index = pb.MsgReadIndexResp, 2, 4
+	n.receive(m)
+	n.expectAnswered(ruleReport, "a@2", "b@9", "c@9", "a@1", "d@4")
 }

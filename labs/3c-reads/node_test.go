@@ -39,6 +39,7 @@ type node struct {
 	sent      []pb.Message // all messages to other nodes
 	answered  []string     // all answered reads: "a@3" is read a with index 3, and "a@3→2" was sent to node 2
 	rounds    []uint64     // the round of each heartbeat to node 2, or 0 if it had none
+	now       int          // the number of ticks so far
 }
 
 // start returns a follower in term 1. Its log ends at index 3, is committed up to 2, and is applied up to 1.
@@ -198,10 +199,11 @@ func (n *node) ack(round uint64, from ...uint64) {
 
 // tick advances the node's clock. If leases are enabled or reads are waiting, each tick starts a new round.
 func (n *node) tick(ticks int) {
+	n.now += ticks
 	n.Tell(lang.Text{
-		EN: "ticks that pass (with a lease or a waiting read, each begins a round): %d",
-		ZH: "經過%d個tick（啟用了租約或有讀請求在等待時，每個tick都發起新的一輪）",
-	}, ticks)
+		EN: "time passes until tick %d (with a lease or a waiting read, each tick begins a round)",
+		ZH: "時間走到第%d個tick（啟用了租約或有讀請求在等待時，每個tick都發起新的一輪）",
+	}, n.now)
 	for range ticks {
 		n.Tick()
 	}

@@ -106,27 +106,29 @@ func TestAStaleFailureChangesNothing(t *testing.T) {
 		request := a.request()
 		mu.Lock()
 		time.Sleep(time.Second)
-		waitForMutex(request)
+		waited := waitForMutex(request)
 		*picked++
 		mu.Unlock()
 		a.Tell(lang.Text{
 			EN: "the request fails while another goroutine holds p.mu and switches to the second URL",
 			ZH: "請求失敗時，另一個goroutine正持有p.mu，並改用了第二個URL",
 		})
+		expect(a, ruleLock, lang.Text{EN: "unreachable waits for p.mu", ZH: "unreachable是否等待p.mu"}, true, waited)
 		expect(a, ruleLock, labelPicked, refusing, a.picked())
 	})
 }
 
-// waitForMutex waits until either a goroutine blocks on a mutex or the request ends. It inspects the stack traces,
+// waitForMutex reports whether a goroutine blocks on a mutex before the request ends. It inspects the stack traces,
 // because package synctest cannot detect that kind of blocking.
-func waitForMutex(request *rafthttp.SnapshotMessage) {
+func waitForMutex(request *rafthttp.SnapshotMessage) bool {
 	stacks := make([]byte, 1<<18)
 	for !bytes.Contains(stacks[:runtime.Stack(stacks, true)], []byte("[sync.Mutex.Lock")) {
 		select {
 		case <-request.Done():
-			return
+			return false
 		default:
 			runtime.Gosched()
 		}
 	}
+	return true
 }

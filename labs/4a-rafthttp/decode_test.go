@@ -2,6 +2,7 @@ package traffic
 
 import (
 	"fmt"
+	"reflect"
 	"runtime"
 	"slices"
 	"strings"
@@ -9,6 +10,7 @@ import (
 	"testing/synctest"
 
 	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/ch03-etcdraft/raft"
 	pb "insideetcd/ch03-etcdraft/raftpb"
 	"insideetcd/ch04-rafthttp/rafthttp"
 	"insideetcd/labs/internal/explain"
@@ -26,10 +28,36 @@ func expectDecoded(t *testing.T, rule string, bytes [][]byte, want []pb.Message)
 		defer stopPair(a, b)
 		for _, piece := range bytes {
 			b.msgapp <- piece
-			a.Tell(lang.Text{EN: "b writes %x", ZH: "b寫入%x"}, piece)
 		}
-		expect(a, rule, lang.Text{EN: "raft gets", ZH: "raft收到的訊息"}, fmt.Sprint(want), fmt.Sprint(a.Received()))
+		a.Tell(lang.Text{
+			EN: "b sends %d appends in %d writes; only the first append has the long form",
+			ZH: "b分%[2]d次寫入了%[1]d條MsgApp，只有第一條是長格式",
+		}, len(want), len(bytes))
+
+		got := a.Received()
+		for i := range min(len(want), len(got)) {
+			a.Tell("%d: %s", i+1, raft.DescribeMessage(want[i]))
+			a.expectSame(rule, "m", reflect.ValueOf(want[i]), reflect.ValueOf(got[i]))
+		}
+		expect(a, rule, lang.Text{EN: "messages that raft gets", ZH: "raft收到的訊息數"}, len(want), len(got))
 	})
+}
+
+// expectSame compares two values field by field, so that a failure names the first field that differs.
+func (a *member) expectSame(rule, name string, want, got reflect.Value) {
+	switch want.Interface().(type) {
+	case pb.Message, pb.Entry:
+		for field, value := range want.Fields() {
+			a.expectSame(rule, name+"."+field.Name, value, got.FieldByName(field.Name))
+		}
+	case []pb.Entry:
+		expect(a, rule, "len("+name+")", want.Len(), got.Len())
+		for i := range want.Len() {
+			a.expectSame(rule, fmt.Sprintf("%s[%d]", name, i), want.Index(i), got.Index(i))
+		}
+	default:
+		expect(a, rule, name, want, got)
+	}
 }
 
 // The decoder must rebuild the fields that the short form omits, even after an empty append or a link heartbeat. The

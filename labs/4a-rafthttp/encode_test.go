@@ -9,6 +9,7 @@ import (
 
 	"insideetcd/ch01-intro/support/lang"
 	pb "insideetcd/ch03-etcdraft/raftpb"
+	"insideetcd/labs/internal/explain"
 )
 
 // Task 4A.3: encoding msgappv2. In these tests, member b reads the bytes that member a writes to the msgapp stream.
@@ -29,24 +30,35 @@ func expectEncoded(t *testing.T, rule string, forms []byte, messages ...pb.Messa
 
 		a.Tr.Send(messages)
 		synctest.Wait()
+
+		// next compares the next bytes on the stream with one part of an encoding. It shows at most 300 of them.
+		next := func(part explain.Words, want []byte) {
+			expect(a, rule, part, fmt.Sprintf("%.300x", want), fmt.Sprintf("%.300x", read(t, stream, len(want))))
+		}
 		for i, m := range messages {
 			a.Tell(lang.Text{
-				EN: "a sends %d entries of term %d, after entry %d of term %d",
-				ZH: "a發出MsgApp：任期是%[2]d，前一個條目是%[3]d/t%[4]d，帶著%[1]d個條目",
-			}, len(m.Entries), m.Term, m.Index, m.LogTerm)
-			want := wholeForm(m)
-			if forms[i] == 1 {
-				want = shortForm(m.Commit, m.Entries...)
+				EN: "a sends %d entries of term %d, after entry %d of term %d, with commit index %d",
+				ZH: "a發出MsgApp：任期是%[2]d，前一個條目是%[3]d/t%[4]d，帶著%[1]d個條目，提交索引是%[5]d",
+			}, len(m.Entries), m.Term, m.Index, m.LogTerm, m.Commit)
+			next(lang.Text{EN: "first byte (01: short form, 02: long form)", ZH: "第一個位元組（01是短格式，02是長格式）"},
+				forms[i:i+1])
+			if forms[i] == 2 {
+				next("m.Size()", word(uint64(m.Size())))
+				next("m.AppendTo", m.AppendTo(nil))
+				continue
 			}
-			expect(a, rule, lang.Text{EN: "first byte (01: short form, 02: long form)", ZH: "第一個位元組（01是短格式，02是長格式）"},
-				hex.EncodeToString(want[:1]), hex.EncodeToString(read(t, stream, 1)))
-			expect(a, rule, lang.Text{EN: "the other bytes (at most 300)", ZH: "其餘的位元組（最多300個）"},
-				fmt.Sprintf("%.300x", want[1:]), fmt.Sprintf("%.300x", read(t, stream, len(want)-1)))
+
+			next("len(m.Entries)", word(uint64(len(m.Entries))))
+			for j, e := range m.Entries {
+				next(fmt.Sprintf("m.Entries[%d].Size()", j), word(uint64(e.Size())))
+				next(fmt.Sprintf("m.Entries[%d].AppendTo", j), e.AppendTo(nil))
+			}
+			next("m.Commit", word(m.Commit))
 		}
 	})
 }
 
-// The first append on a stream uses the long form (wholeForm). The others continue where the previous one ended.
+// The first append on a stream uses the long form. The others continue where the previous one ended.
 // The numbers in appends are the term, the index and term of the preceding entry, and the commit index. Those in
 // newEntries are the first index, the term and the count.
 func TestConsecutiveAppendsUseTheShortForm(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/memnet"
+	"insideetcd/ch03-etcdraft/raft"
 	pb "insideetcd/ch03-etcdraft/raftpb"
 	"insideetcd/labs/internal/explain"
 	"insideetcd/labs/internal/seeds"
@@ -69,9 +70,9 @@ func play(t *testing.T, seed uint64) {
 		at := slices.IndexFunc(sent[next:], func(s pb.Message) bool { return fmt.Sprint(s) == fmt.Sprint(m) })
 		if at < 0 {
 			wrong = explain.Sprintf(lang.Text{
-				EN: "%v, which matches nothing that was sent after message %d",
-				ZH: "收到了%v，但a在第%d條之後沒有發過這樣的訊息",
-			}, m, next)
+				EN: "%s, which matches nothing that was sent after message %d",
+				ZH: "收到了%s，但a在第%d條之後沒有發過這樣的訊息",
+			}, raft.DescribeMessage(m), next)
 			break
 		}
 		next += at + 1

@@ -109,41 +109,50 @@ func TestWhenASegmentIsFull(t *testing.T) {
 
 // Whichever step of a cut fails, that Save and all later ones must return the error without touching the disk again.
 func TestAFailedCutIsFinal(t *testing.T) {
-	// These are the eight disk operations of the second cut in TestTheStepsOfACut.
-	for call := 1; call <= 8; call++ {
-		m := afterOneCut(t)
-		m.expectFailureAt(call, state(1, 1, 2))
-		m.expectClosed("1.tmp")
+	// These are the disk operations of the second cut in TestTheStepsOfACut.
+	steps := []string{"flush", "truncate", "sync", "write the head", "sync the head", "rename", "syncDir", "open"}
+	for i, step := range steps {
+		t.Run(step, func(t *testing.T) {
+			m := afterOneCut(t)
+			m.expectFailureAt(i+1, state(1, 1, 2))
+			m.expectClosed("1.tmp")
+		})
 	}
 
 	// If the metadata is too large for the encoder's buffer, the fifth disk operation is a write by writeHead.
-	m := begin(t, small)
-	m.Tell(lang.Text{
-		EN: "the log's metadata has 512 KB, so writeHead writes to the disk",
-		ZH: "日誌的metadata有512 KB，所以writeHead會寫磁碟",
+	t.Run("writeHead", func(t *testing.T) {
+		m := begin(t, small)
+		m.Tell(lang.Text{
+			EN: "the log's metadata has 512 KB, so writeHead writes to the disk",
+			ZH: "日誌的metadata有512 KB，所以writeHead會寫磁碟",
+		})
+		m.must(errors.Join(m.w.Close(), m.disk.RemoveAll(walDir)))
+		var err error
+		m.w, err = m.cfg.Create(walDir, make([]byte, 1<<19))
+		m.must(err)
+		m.must(m.w.Prepare())
+		m.expectFailureAt(5, state(1, 1, 0))
+		m.expectClosed("0.tmp")
 	})
-	m.must(errors.Join(m.w.Close(), m.disk.RemoveAll(walDir)))
-	var err error
-	m.w, err = m.cfg.Create(walDir, make([]byte, 1<<19))
-	m.must(err)
-	m.must(m.w.Prepare())
-	m.expectFailureAt(5, state(1, 1, 0))
-	m.expectClosed("0.tmp")
 
-	// If closing the spare file fails, that is an error too, but it must not replace an earlier one.
 	closing := lang.Text{EN: "closing the spare file is going to fail", ZH: "關閉備用檔案時將會出錯"}
-	m = afterOneCut(t)
-	m.Tell(closing)
-	m.closeErr = errDisk
-	expect(m, ruleFinal, labelDiskError, true, errors.Is(m.trySave(state(1, 1, 2)), errDisk))
+	t.Run("closing the spare file", func(t *testing.T) {
+		m := afterOneCut(t)
+		m.Tell(closing)
+		m.closeErr = errDisk
+		expect(m, ruleFinal, labelDiskError, true, errors.Is(m.trySave(state(1, 1, 2)), errDisk))
+	})
 
-	m = afterOneCut(t)
-	m.Tell(closing)
-	m.closeErr = os.ErrInvalid
-	m.expectFailureAt(5, state(1, 1, 2))
+	t.Run("an error from closing does not replace an earlier one", func(t *testing.T) {
+		m := afterOneCut(t)
+		m.Tell(closing)
+		m.closeErr = os.ErrInvalid
+		m.expectFailureAt(5, state(1, 1, 2))
+	})
 
-	// Save still holds the mutex near the end of a cut.
-	afterOneCut(t).expectMutexAt(simdisk.SyncDir)
+	t.Run("the mutex is held until the cut ends", func(t *testing.T) {
+		afterOneCut(t).expectMutexAt(simdisk.SyncDir)
+	})
 }
 
 // expectClosed closes the log, and checks that a spare file is no longer locked, which shows that it was closed.

@@ -76,39 +76,48 @@ func TestCommittingASnapshotIsSynced(t *testing.T) {
 // Whichever disk operation of a Save fails, that Save and all later ones must return the error without touching the
 // disk again. A Save on a closed log fails too. Invalid arguments are refused, but leave the log usable.
 func TestAFailureIsFinal(t *testing.T) {
-	// The encoder writes most of a large entry before the flush, so this Save makes four disk operations.
-	data := make([]byte, 1<<19)
-	large := []pb.Entry{{Term: 1, Index: 1, Data: data}, {Term: 1, Index: 2, Data: data}}
-	for call := 1; call <= 4; call++ {
-		begin(t, 1<<21).expectFailureAt(call, state(1, 1, 0), large...)
-	}
+	t.Run("a disk operation fails", func(t *testing.T) {
+		// The encoder writes most of a large entry before the flush, so this Save makes four disk operations.
+		data := make([]byte, 1<<19)
+		large := []pb.Entry{{Term: 1, Index: 1, Data: data}, {Term: 1, Index: 2, Data: data}}
+		for call := 1; call <= 4; call++ {
+			begin(t, 1<<21).expectFailureAt(call, state(1, 1, 0), large...)
+		}
+	})
 
-	// A HardState causes a write too, if it fills the encoder's buffer. Here saveSnapshotCommit appends that state.
-	m := begin(t, 1<<21)
-	m.save(state(1, 1, 0))
-	m.must(m.saveRecord(at(1, 5)))
-	m.Tell(lang.Text{EN: "many Saves almost fill the encoder's buffer", ZH: "多次Save之後，編碼器的緩衝區快滿了"})
-	for range (1 << 19) / 24 { // Each record has 24 bytes.
-		m.must(m.w.Save(state(1, 1, 1), nil))
-	}
-	m.expectFailureAt(1, state(1, 1, 5), entries(1, 6, 6)...)
+	// A HardState causes a write too, if it fills the encoder's buffer.
+	t.Run("saveSnapshotCommit fails", func(t *testing.T) {
+		m := begin(t, 1<<21)
+		m.save(state(1, 1, 0))
+		m.must(m.saveRecord(at(1, 5)))
+		m.Tell(lang.Text{EN: "many Saves almost fill the encoder's buffer", ZH: "多次Save之後，編碼器的緩衝區快滿了"})
+		for range (1 << 19) / 24 { // Each record has 24 bytes.
+			m.must(m.w.Save(state(1, 1, 1), nil))
+		}
+		m.expectFailureAt(1, state(1, 1, 5), entries(1, 6, 6)...)
+	})
 
-	m = begin(t, neverFull)
-	refused := lang.Text{EN: "Save returns an error", ZH: "Save是否傳回了錯誤"}
-	expect(m, ruleInvalid, refused, true, m.trySave(state(0, 0, 1)) != nil)
-	expect(m, ruleInvalid, refused, true, m.trySave(unchanged, entries(1, 2, 2)...) != nil)
-	expect(m, ruleInvalid, labelError, nil, m.trySave(state(1, 1, 0)))
-	m.expectRecords(ruleInvalid, "0-0.wal", "[term 1 vote 1 commit 0]")
+	t.Run("the arguments are invalid", func(t *testing.T) {
+		m := begin(t, neverFull)
+		refused := lang.Text{EN: "Save returns an error", ZH: "Save是否傳回了錯誤"}
+		expect(m, ruleInvalid, refused, true, m.trySave(state(0, 0, 1)) != nil)
+		expect(m, ruleInvalid, refused, true, m.trySave(unchanged, entries(1, 2, 2)...) != nil)
+		expect(m, ruleInvalid, labelError, nil, m.trySave(state(1, 1, 0)))
+		m.expectRecords(ruleInvalid, "0-0.wal", "[term 1 vote 1 commit 0]")
+	})
 
-	m.Tell(lang.Text{EN: "the log is closed", ZH: "日誌已關閉"})
-	m.must(m.w.Close())
-	expect(m, ruleFinal, labelError, wal.ErrClosed, m.trySave(unchanged))
+	t.Run("the log is closed or not read yet", func(t *testing.T) {
+		m := begin(t, neverFull)
+		m.Tell(lang.Text{EN: "the log is closed", ZH: "日誌已關閉"})
+		m.must(m.w.Close())
+		expect(m, ruleFinal, labelError, wal.ErrClosed, m.trySave(unchanged))
 
-	m.Tell(lang.Text{EN: "the log is opened, but not read yet", ZH: "重新打開日誌，但還沒有讀取"})
-	var err error
-	m.w, err = m.cfg.Open(walDir, at(0, 0))
-	m.must(err)
-	expect(m, ruleFinal, labelError, wal.ErrNotWritable, m.trySave(unchanged))
+		m.Tell(lang.Text{EN: "the log is opened, but not read yet", ZH: "重新打開日誌，但還沒有讀取"})
+		var err error
+		m.w, err = m.cfg.Open(walDir, at(0, 0))
+		m.must(err)
+		expect(m, ruleFinal, labelError, wal.ErrNotWritable, m.trySave(unchanged))
+	})
 }
 
 // expectFailureAt saves st and list, and makes the given disk operation fail, counting from 1. It expects that Save

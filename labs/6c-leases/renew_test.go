@@ -1,6 +1,8 @@
 package leases
 
 import (
+	"context"
+	"errors"
 	"testing"
 
 	"insideetcd/ch01-intro/support/lang"
@@ -106,79 +108,97 @@ func TestRefusedRenewals(t *testing.T) {
 // A renewal makes one proposal to clear a checkpoint that has been applied or merely sent. It makes none if there
 // is no checkpoint, or if checkpoints are disabled.
 func TestARenewalClearsTheCheckpoint(t *testing.T) {
-	play(t, func(m *member) {
-		m.useCheckpoints()
-		m.promote()
-		m.grant(1, 60)
-		// renew renews the lease, and checks how many proposals that took.
-		renew := func(proposals int) {
-			m.proposals = 0
-			expect(m, ruleClear, resultLabel, "TTL 60", m.renew(1))
-			label := lang.Text{EN: "proposals of the last renewal", ZH: "這次續約為清除checkpoint發起的提案個數"}
-			expect(m, ruleClear, label, proposals, m.proposals)
-		}
+	// Each case begins at second 10, with a lease that expires at second 60.
+	run := func(name string, test func(m *member)) {
+		t.Run(name, func(t *testing.T) {
+			play(t, func(m *member) {
+				m.useCheckpoints()
+				m.promote()
+				m.grant(1, 60)
+				m.at(10)
+				test(m)
+			})
+		})
+	}
 
-		// failToRenew attempts a renewal whose proposal fails.
-		failToRenew := func() {
-			m.tell(lang.Text{EN: "the next proposal will fail", ZH: "下一個提案會失敗"})
-			m.leader = nil
-			expect(m, ruleClear, lang.Text{EN: "the lease is renewed", ZH: "續約成功"}, false, m.renew(1) == "TTL 60")
-			m.leader = m
-		}
-
+	run("an applied checkpoint is cleared", func(m *member) {
 		for _, remaining := range []int64{60, 1} {
 			m.checkpoint(1, remaining)
-			renew(1)
+			m.expectRenewal(1)
 		}
+	})
 
-		// A checkpoint that arrives right after the clearing neither stops the renewal nor shortens it.
-		m.at(10)
+	run("a checkpoint that was only sent is cleared once", func(m *member) {
+		m.sendCheckpoint()
+		m.expectRenewal(1)
+		m.expectRenewal(0)
+	})
+
+	run("another checkpoint arrives right after the clearing", func(m *member) {
 		m.checkpoint(1, 50)
 		m.afterProposal = func() { m.checkpoint(1, 40) }
-		renew(1)
+		m.expectRenewal(1)
 		expect(m, ruleRenew, expiryLabel, 70, m.expiry(1))
 		m.expectLogged(ruleClear, 1, 60, 40)
-		renew(1)
+		m.expectRenewal(1)
+	})
 
+	run("a failed proposal changes nothing", func(m *member) {
+		m.sendCheckpoint()
+		m.at(15)
+		m.failToRenew()
+		expect(m, ruleRefuse, expiryLabel, 60, m.expiry(1))
 		m.at(20)
-		sent := lang.Text{EN: "a checkpoint is sent, but not applied yet", ZH: "發出了一個checkpoint，但還沒套用"}
-		m.tell(sent)
-		m.DueCheckpoints()
-
-		// If the proposal fails, the lease must stay as it was, so the next renewal has to propose again.
-		failToRenew()
-		expect(m, ruleRefuse, expiryLabel, 70, m.expiry(1))
-		m.at(30)
-		label := lang.Text{EN: "the next checkpoint is still due at 30s", ZH: "仍然在第30秒發出下一個checkpoint"}
+		label := lang.Text{EN: "the next checkpoint is still due at 20s", ZH: "仍然在第20秒發出下一個checkpoint"}
 		expect(m, ruleRefuse, label, true, m.DueCheckpoints() != nil)
-		renew(1)
-		renew(0)
-		usualReads := m.clockReads // each attempt to renew reads the clock, so more reads mean a second attempt
+		m.expectRenewal(1)
+	})
 
-		m.at(40)
-		m.tell(sent)
-		m.DueCheckpoints()
+	run("a failed proposal does not set checkpointSent", func(m *member) {
+		m.checkpoint(1, 50)
+		m.failToRenew()
+		m.checkpoint(1, 0)
+		m.expectRenewal(0)
+	})
+
+	run("checkpoints are disabled", func(m *member) {
+		m.sendCheckpoint()
 		m.disableCheckpoints()
 		m.checkpoint(1, 50)
-		renew(0)
-		label = lang.Text{EN: "renew returns errCheckpointed", ZH: "renew傳回了errCheckpointed"}
-		expect(m, ruleClear, label, false, m.clockReads > usualReads)
-		// Nothing was proposed, so the checkpoint of 50 seconds must still be there.
+
+		// Renew uses its context only if it has to wait, as it does after errCheckpointed.
+		ctx, cancel := context.WithCancelCause(m.T.Context())
+		cancel(errors.New("errCheckpointed"))
+		_, err := m.Renew(ctx, 1)
+		expect(m, ruleClear, lang.Text{EN: "error of renew", ZH: "renew傳回的錯誤"}, nil, err)
 		m.expectLogged(ruleClear, 1, 60, 50)
 
 		// That renewal has reset l.checkpointSent too, so nothing is left to clear once l.remaining is 0.
 		m.useCheckpoints()
 		m.checkpoint(1, 0)
-		renew(0)
-
-		// A refused renewal must not set l.checkpointSent.
-		m.checkpoint(1, 50)
-		failToRenew()
-		m.checkpoint(1, 0)
-		m.renew(1)
-		label = lang.Text{EN: "proposals since the refusal", ZH: "續約被拒絕之後的提案個數"}
-		expect(m, ruleRefuse, label, 0, m.proposals)
+		m.expectRenewal(0)
 	})
+}
+
+func (m *member) sendCheckpoint() {
+	m.tell(lang.Text{EN: "a checkpoint is sent, but not applied yet", ZH: "發出了一個checkpoint，但還沒套用"})
+	m.DueCheckpoints()
+}
+
+// expectRenewal renews lease 1, and checks how many proposals that took.
+func (m *member) expectRenewal(proposals int) {
+	m.proposals = 0
+	expect(m, ruleClear, resultLabel, "TTL 60", m.renew(1))
+	label := lang.Text{EN: "proposals of the last renewal", ZH: "這次續約為清除checkpoint發起的提案個數"}
+	expect(m, ruleClear, label, proposals, m.proposals)
+}
+
+// failToRenew attempts a renewal of lease 1 whose proposal fails.
+func (m *member) failToRenew() {
+	m.tell(lang.Text{EN: "the next proposal will fail", ZH: "下一個提案會失敗"})
+	m.leader = nil
+	expect(m, ruleClear, lang.Text{EN: "the lease is renewed", ZH: "續約成功"}, false, m.renew(1) == "TTL 60")
+	m.leader = m
 }
 
 // A leader that is cut off may rely on its last confirmation for one second, here from second 5.5 until just before

@@ -46,7 +46,7 @@ var (
 		ZH: "Learner最多maxLearners個：只有新增Learner時才檢查這一項（任務7A.3；書中§7.2）",
 	})
 	ruleMalformed = explain.Rule(lang.Text{
-		EN: "malformed changes are refused: first return the error from decodeContext, unwrapped, and then an error that mentions the unknown type and its number; both come before checking whether the member exists (task 7A.3; book §7.2)",
+		EN: "malformed changes are refused: first return the error from decodeContext, unchanged, and then an error that mentions the unknown type and its number; both come before checking whether the member exists (task 7A.3; book §7.2)",
 		ZH: "拒絕格式錯誤的變更：解碼失敗就原樣傳回decodeContext的錯誤；其次，Type未知時，錯誤中要有「unknown type」和它的數值；這兩項都要先於成員是否存在的檢查（任務7A.3；書中§7.2）",
 	})
 	ruleInvariants = explain.Rule(lang.Text{

@@ -9,6 +9,7 @@ import (
 	"runtime/debug"
 	"syscall"
 	"testing"
+	"time"
 	"unsafe"
 
 	"github.com/stretchr/testify/require"
@@ -23,16 +24,17 @@ func TestNoWakeUpIsLost(t *testing.T) {
 	follow(t, func(f *follower) {
 		wanted := make(chan struct{}, 1) // the loop does not know this channel, so a signal stays in it
 		server := f.withUnreadableNext(wanted)
-		ctx, cancel := context.WithCancel(f.T.Context())
-		cancel() // this makes the read return even if it never uses r.next
+		ctx, cancel := context.WithTimeout(f.T.Context(), time.Second) // in case the read never uses r.next
+		defer cancel()
 
 		f.Tell(lang.Text{
 			EN: "a read begins, and is stopped right before it first uses r.next",
 			ZH: "一個讀請求到達，測試讓它停在第一次使用r.next之前",
 		})
 		stopped := faults(func() { _ = server.LinearizableReadNotify(ctx) })
+		expect(f, ruleWakeUp, lang.Text{EN: "the read uses r.next", ZH: "讀請求是否用到了r.next"}, true, stopped)
 		label := lang.Text{EN: "the read has already signaled the loop", ZH: "此時是否已經發出通知"}
-		expect(f, ruleWakeUp, label, false, stopped && len(wanted) > 0)
+		expect(f, ruleWakeUp, label, false, len(wanted) > 0)
 	})
 }
 

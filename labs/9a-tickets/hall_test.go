@@ -6,12 +6,14 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/ch07-server/apply"
 	"insideetcd/labs/9a-tickets/office"
 	"insideetcd/labs/internal/explain"
 
@@ -115,10 +117,10 @@ const (
 )
 
 var callIsBlocked = lang.Text{
-	EN: "%s has not returned after %v, because this call or a concurrent one is blocked, or is in an endless loop.\n" +
-		"Offices share nothing but etcd, so one must not wait for another on a package-level lock or channel (task 9A.2).",
-	ZH: "%s過了%v還沒有傳回：這次呼叫或者同時進行的另一次呼叫阻塞了，也可能陷入了無窮迴圈。\n" +
-		"售票處之間只共用etcd，不能用全局的鎖或channel互相等待（任務9A.2）。",
+	EN: "%s has not returned after %v, because this call or a concurrent one is blocked, sleeps, or loops forever.\n" +
+		"An office must retry without sleeping, and must not use a package-level lock or channel (task 9A.2).",
+	ZH: "%s過了%v還沒有傳回：這次呼叫或者同時進行的另一次呼叫，可能阻塞了、在sleep，或者陷入了無窮迴圈。\n" +
+		"售票處重試之前不要sleep，也不能使用全局的鎖或channel（任務9A.2）。",
 }
 
 // ask calls a method of an office as a customer would, which means that it retries after each error from the
@@ -175,12 +177,17 @@ func (h *hall) intercept(
 		h.fail(ruleResponds, expected, v.requests)
 	}
 
-	// A transaction that contains only a serializable read can be as stale as that read on its own.
-	if txn, ok := request.(*pb.TxnRequest); ok && len(txn.Success) == 1 && len(txn.Failure) == 0 {
-		read = txn.Success[0].GetRequestRange()
+	// A transaction that contains only serializable reads can be as stale as those reads on their own.
+	reads := []*pb.RangeRequest{read}
+	if txn, ok := request.(*pb.TxnRequest); ok && apply.IsTxnSerializable(txn) {
+		for _, op := range slices.Concat(txn.Success, txn.Failure) {
+			reads = append(reads, op.GetRequestRange())
+		}
 	}
-	if h.behind && read.GetSerializable() && read.Revision == 0 {
-		read.Revision = 1
+	for _, r := range reads {
+		if h.behind && r.GetSerializable() && r.Revision == 0 {
+			r.Revision = 1
+		}
 	}
 
 	what := path.Base(method)

@@ -8,9 +8,9 @@ var (
 	Checkpoint     = lang.Text{EN: "Checkpoint", ZH: "綜合測試"}
 	CheckpointText = lang.Text{
 		EN: "There is nothing new to write in this step. It tests your functions together, in many randomly " +
-			"generated situations. It also rechecks that they lose no data and follow the lab's central rules.",
+			"generated situations. It also repeats some of the tasks' tests.",
 		ZH: "這一步不用寫新的函式。測試會隨機生成大量場景，檢查你寫的各個函式能否正確配合。" +
-			"它還會再檢查一遍，程式碼是否會丟資料，是否違反本實驗的核心規則。",
+			"它還會重跑各任務的部分測試。",
 	}
 	CheckpointHints = []lang.Text{
 		{
