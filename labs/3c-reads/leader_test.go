@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 	"testing"
 
 	"insideetcd/ch01-intro/support/lang"
@@ -151,7 +152,7 @@ func TestAReadNeedsAQuorumOfVoters(t *testing.T) {
 // is one tick too late. The lease of round 1 has already expired when that round is confirmed.
 func TestALeaseBeginsWithItsRound(t *testing.T) {
 	for _, rounds := range [][]uint64{{2}, {2, 4}, {3, 3, 1}, {1, 3, 16}} {
-		t.Run(fmt.Sprint("rounds ", rounds), func(t *testing.T) {
+		t.Run("rounds "+strings.Trim(fmt.Sprint(rounds), "[]"), func(t *testing.T) {
 			n := lead(t, three, withLease)
 			n.Tell(lang.Text{
 				EN: "leaseTicks is 15; the rounds 1 to 16 begin at the ticks 0 to 15; with a lease, reads do not wait",
@@ -168,7 +169,9 @@ func TestALeaseBeginsWithItsRound(t *testing.T) {
 				EN: "the last confirmed round began at tick %d, so leaseUntil should be %d",
 				ZH: "最新確認的一輪是在第%d個tick發起的，所以leaseUntil應該是%d",
 			}, began, began+15)
-			n.tick(began - 1)
+			if began > 1 {
+				n.tick(began - 1)
+			}
 			n.read("b")
 			n.tick(1)
 			n.read("c")

@@ -169,6 +169,7 @@ func TestARenewalClearsTheCheckpoint(t *testing.T) {
 		// Renew uses its context only if it has to wait, as it does after errCheckpointed.
 		ctx, cancel := context.WithCancelCause(m.T.Context())
 		cancel(errors.New("errCheckpointed"))
+		m.tell(lang.Text{EN: "S1 is asked to renew lease 1", ZH: "S1收到租約1的續約請求"})
 		_, err := m.Renew(ctx, 1)
 		expect(m, ruleClear, lang.Text{EN: "error of renew", ZH: "renew傳回的錯誤"}, nil, err)
 		m.expectLogged(ruleClear, 1, 60, 50)
