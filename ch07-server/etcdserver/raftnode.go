@@ -332,13 +332,12 @@ func (r *raftNode) report(rd raft.Ready, h raftReadyHandler) {
 		r.term.Store(rd.HardState.Term)
 	}
 	for _, response := range rd.ReadStates {
-		request, isConfirmation := bytes.CutPrefix(response.RequestCtx, []byte(confirmationPrefix))
-		r.cfg.Hop.At(hop.Confirmed, hop.IDs{Request: requestIDOf(request)})
-		if isConfirmation {
-			r.confirmations.trigger(requestIDOf(request), apply.Result{})
-		} else {
-			r.offerReadState(response)
+		if id, ok := bytes.CutPrefix(response.RequestCtx, []byte(confirmationPrefix)); ok {
+			r.confirmations.trigger(requestIDOf(id), apply.Result{})
+			continue
 		}
+		r.cfg.Hop.At(hop.Confirmed, hop.IDs{Request: requestIDOf(response.RequestCtx)})
+		r.offerReadState(response)
 	}
 }
 

@@ -101,7 +101,8 @@ func (s *Session) run(ctx context.Context, r, before *removal) {
 	}
 }
 
-func (s *Session) tryRemove(ctx context.Context, there clientv3.Cmp, timeout time.Duration) (*pb.ResponseHeader, error) {
+func (s *Session) tryRemove(ctx context.Context, there clientv3.Cmp,
+	timeout time.Duration) (*pb.ResponseHeader, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	r, err := s.client.Txn(ctx).If(there).Then(clientv3.OpDelete(string(there.KeyBytes()))).Commit()

@@ -47,8 +47,7 @@ grpc.(*Server).serverWorker: checked accepted proposed
 ` + write + `etcdserver.(*EtcdServer).applyLoop: applying applied
 grpc.(*Server).serverWorker: answered replied
 testing.tRunner: returned sent
-grpc.(*Server).serverWorker: checked renewed waiting
-` + read + `grpc.(*Server).serverWorker: woken replied
+grpc.(*Server).serverWorker: checked renewed replied
 testing.tRunner: returned
 `,
 		"watch": `testing.tRunner: watching

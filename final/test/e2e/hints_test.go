@@ -63,7 +63,7 @@ func TestHintsAboutOneMember(t *testing.T) {
 
 		awaitHint(t, "TCP: .*refused → start the member", FreeAddr())
 		awaitHint(t, "HTTP/2: .*a web server.* → use the client port", web.URL)
-		awaitHint(t, "TLS: .*does not speak TLS.* → --endpoints=http://", "https://"+s.ClientAddr)
+		awaitHint(t, "TLS: .*does not speak TLS.* → .*--endpoints=http://", "https://"+s.ClientAddr)
 
 		// Put values until the quota is exceeded, and then follow the advice.
 		for err == nil {
@@ -110,9 +110,9 @@ func TestHintsAboutTLS(t *testing.T) {
 		cert, key := ca.Issue(t, testcert.Name{CN: "operator"})
 		mine := []string{"--cacert", ca.File, "--cert", cert, "--key", key}
 
-		awaitHint(t, "without TLS → --endpoints=https://", strings.Replace(good, "https", "http", 1))
+		awaitHint(t, "requires TLS → .*--endpoints=https://", strings.Replace(good, "https", "http", 1))
 		awaitHint(t, "TLS: .*unknown authority.* → --cacert", good, "--cacert", other.File)
-		awaitHint(t, "TLS: .*refuses.* → pass --cert=FILE --key=FILE", good, "--cacert", ca.File)
+		awaitHint(t, "TLS: .*refuses.* → .*pass --cert=FILE --key=FILE", good, "--cacert", ca.File)
 		awaitHint(t, "TLS: .*expired.* → .*--cert-file", expired, mine...)
 		awaitHint(t, "TLS: .*10.1.2.3.* → in --endpoints", elsewhere, mine...)
 	})
