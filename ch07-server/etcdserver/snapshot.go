@@ -80,7 +80,9 @@ func (s *snapshots) begin(applied uint64) bool {
 func (s *snapshots) save(state statemachine.Snapshot) error {
 	defer s.saving.Store(false)
 	if len(state.ConfState.Voters) == 0 {
-		return nil // the log of a backup names no voter until its end, and nobody could start from this snapshot
+		// No member could start from this snapshot. That happens while a backup is replayed, because
+		// --force-new-cluster adds the only voter at the end of the log.
+		return nil
 	}
 
 	data, err := state.Encode()

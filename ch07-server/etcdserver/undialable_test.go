@@ -36,13 +36,7 @@ func withFirewall(cfg ServerConfig, host string) ServerConfig {
 // Nobody can dial m2, which keeps posting messages. Each of them waits for a round of queries, and the other two
 // members must hear each other in spite of that.
 func TestAClusterFormsAlthoughOneFounderCannotBeDialed(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		cluster := NewInProcess()
-		c := &testCluster{cluster, t, cluster.Network()}
-		defer time.Sleep(5 * time.Second) // see servertest.Cluster.Close
-		defer c.Close()
-
-		var members []*EtcdServer
+	inCluster(t, 0, func(t *testing.T, c *testCluster, members []*EtcdServer) {
 		for _, i := range []int{2, 0, 1} {
 			members = append(members, c.start(withFirewall(withoutSnapshots(c.memberConfig(i, 3)), "m2")))
 		}

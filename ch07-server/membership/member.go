@@ -136,8 +136,11 @@ const ResolveTimeout = 10 * time.Second
 // If the lists differ, the error is that of a lookup that has failed, or nil if none has.
 func SameURLs(ctx context.Context, a, b []string) (bool, error) {
 	a, b = slices.Sorted(slices.Values(a)), slices.Sorted(slices.Values(b))
-	if slices.Equal(a, b) || len(a) != len(b) {
-		return len(a) == len(b), nil
+	if len(a) != len(b) {
+		return false, nil
+	}
+	if slices.Equal(a, b) {
+		return true, nil
 	}
 
 	a, errA := resolveAll(ctx, a)
