@@ -65,6 +65,7 @@ type Log struct {
 	wal         *wal.WAL // nil until Create or Load has succeeded
 	snapshotter *snap.Snapshotter
 	saving      atomic.Bool // whether a call to Save is in progress
+	required    uint64      // see RequiredIndex
 
 	mu       chanlock.Mutex // guards the following fields
 	commit   uint64         // the last HardState.Commit that was saved

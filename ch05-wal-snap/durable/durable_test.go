@@ -353,18 +353,3 @@ func TestEntriesInTheDatabaseCountAsCommitted(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, raftpb.HardState{Term: 2, Commit: 2}, found.HardState)
 }
-
-// A deposed leader has left entries 3 and 4 in the log. A snapshot from the next leader replaces them, and the log
-// continues at entry 5. It then has every index, but not the right entries.
-func TestASnapshotFromTheLeaderBreaksTheLog(t *testing.T) {
-	d := newDisk(t)
-	d.save(2, 2, 1, 2, 3, 4)
-	d.saveSnapshot(2, 2)
-	_, ok := d.log.Unbroken()
-	require.True(t, ok, "the member's own snapshot does no harm")
-
-	d.saveSnapshot(3, 4)
-	d.save(3, 5, 5)
-	_, ok = d.log.Unbroken()
-	require.False(t, ok)
-}

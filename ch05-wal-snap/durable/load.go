@@ -3,7 +3,6 @@ package durable
 import (
 	"errors"
 	"fmt"
-	"slices"
 
 	"insideetcd/ch03-etcdraft/raftpb"
 	"insideetcd/ch05-wal-snap/snap"
@@ -71,6 +70,10 @@ func (l *Log) LoadSnapshot() (raftpb.Snapshot, error) {
 	if err != nil {
 		return raftpb.Snapshot{}, l.unreadable(err)
 	}
+	for _, s := range named {
+		l.required = max(l.required, s.Index)
+	}
+
 	snapshot, err := l.snapshotter.LoadNewestAvailable(named)
 	if errors.Is(err, snap.ErrNoSnapshot) {
 		return raftpb.Snapshot{}, nil
@@ -80,6 +83,10 @@ func (l *Log) LoadSnapshot() (raftpb.Snapshot, error) {
 	}
 	return *snapshot, nil
 }
+
+// RequiredIndex returns the index that a member's database must have reached. That is the index of the
+// newest valid snapshot that LoadSnapshot has found in the log, even if the snapshot's file is lost.
+func (l *Log) RequiredIndex() uint64 { return l.required }
 
 // Load reads the entries that follow the snapshot returned by LoadSnapshot, and opens the log for
 // saving. It repairs a torn (partly written) last record if necessary. If Load fails, it leaves no
@@ -113,20 +120,6 @@ func (l *Log) Load(snapshot raftpb.Snapshot, consistentIndex uint64) (Found, err
 
 	found.HardState.Commit = max(found.HardState.Commit, consistentIndex)
 	return found, nil
-}
-
-// Unbroken reports whether the log has every entry from the first one on, and if so, also returns the
-// snapshots that it records. A log is broken once the member has installed a snapshot from the leader. The
-// entries before such a snapshot are either missing or left over from a deposed leader.
-func (l *Log) Unbroken() (snapshots []walpb.Snapshot, ok bool) {
-	found, w, err := l.read(raftpb.Snapshot{}, l.files().OpenForRead, 0)
-	if err != nil || w.Close() != nil {
-		return nil, false
-	}
-
-	snapshots, err = l.files().ValidSnapshotEntries(l.WALDir())
-	contradicts := func(s walpb.Snapshot) bool { return s.Index > 0 && found.Entries[s.Index-1].Term != s.Term }
-	return snapshots, err == nil && !slices.ContainsFunc(snapshots, contradicts)
 }
 
 type opener func(string, walpb.Snapshot) (*wal.WAL, error)

@@ -140,14 +140,15 @@ func bootstrap(cfg *ServerConfig, log *durable.Log) (*bootstrapped, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := checkSecondLog(cfg, be.ConsistentIndex()); err != nil {
+	consistentIndex := be.ConsistentIndex()
+	if err := checkSecondLog(cfg, consistentIndex); err != nil {
 		return nil, errors.Join(err, be.Close())
 	}
 
 	b := &bootstrapped{log: log, be: be}
 	if err := b.open(cfg); err != nil {
 		b.discard(cfg.logger())
-		return nil, adviseOnLog(cfg, err)
+		return nil, adviseOnLog(cfg, consistentIndex, err)
 	}
 	return b, nil
 }
@@ -302,35 +303,25 @@ func (b *bootstrapped) restart(cfg *ServerConfig) error {
 }
 
 // loadLog reads the newest snapshot and the log entries after it. If a crash interrupted the
-// installation of that snapshot's database, loadLog finishes the installation. If the database has been
-// lost and the log is enough to rebuild it, loadLog ignores the snapshot. It returns an error if the log is
-// missing entries that have already been applied to the database.
+// installation of that snapshot's database, loadLog finishes the installation. It returns an error if
+// the database is older than a committed snapshot, or has applied entries that are missing from the log.
 func (b *bootstrapped) loadLog(cfg *ServerConfig) (found durable.Found, err error) {
 	sn, err := b.log.LoadSnapshot()
 	if err != nil {
 		return found, err
 	}
-
-	if b.be.ConsistentIndex() < sn.Metadata.Index && b.logHasAllKeys() {
-		cfg.logger().Warn("the database is missing or out of date, so the whole log is replayed; "+
-			"keys from 'etcdctl migrate' or from a copied database will be missing", "path", cfg.BackendPath())
-		sn = raftpb.Snapshot{}
-	}
 	if err := b.recoverSnapshotBackend(cfg, sn); err != nil {
 		return found, err
 	}
+	if err := checkDatabaseIndex(b.be.ConsistentIndex(), b.log.RequiredIndex()); err != nil {
+		return found, err
+	}
+
 	found, err = b.log.Load(sn, b.be.ConsistentIndex())
 	if err == nil {
 		err = checkSupported(found, b.be)
 	}
 	return found, err
-}
-
-// logHasAllKeys reports whether the log is enough to rebuild the database. A restored log also begins at
-// entry 1, but the restored keys were never in it.
-func (b *bootstrapped) logHasAllKeys() bool {
-	snapshots, isUnbroken := b.log.Unbroken()
-	return isUnbroken && restoredAt(snapshots) == 0
 }
 
 // recoverSnapshotBackend finishes installing a snapshot after a crash. It is needed when the log
@@ -354,7 +345,7 @@ func (b *bootstrapped) recoverSnapshotBackend(cfg *ServerConfig, sn raftpb.Snaps
 		return err
 	}
 	b.be = be
-	return checkDatabaseIndex(be.ConsistentIndex(), sn)
+	return nil
 }
 
 // restartRaft copies the loaded log into Raft's in-memory storage and starts Raft.

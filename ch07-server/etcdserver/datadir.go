@@ -139,24 +139,14 @@ func checkSecondLog(cfg *ServerConfig, consistentIndex uint64) error {
 	}
 
 	snapshots, _ := wal.ValidSnapshotEntries(cfg.logger(), second) // an unreadable log only causes the warning
-	if consistentIndex > 0 && restoredAt(snapshots) == consistentIndex {
+	freshRestore := walpb.Snapshot{Index: consistentIndex, Term: initialTerm}
+	if slices.Contains(snapshots, freshRestore) {
 		return fmt.Errorf("there is a log in %s, from a restore without --wal-dir: start without that flag too, "+
 			"or move %s aside and put that log in its place, or restore again with --data-dir NEW --wal-dir NEW_WAL",
 			second, cfg.WALDir())
 	}
 	cfg.logger().Warn("there is a log in the data directory, which is ignored because of --wal-dir", "path", second)
 	return nil
-}
-
-// restoredAt returns the index of the snapshot that a restore has written, given the snapshots that a log
-// records. It returns 0 if the log records no restore.
-func restoredAt(snapshots []walpb.Snapshot) uint64 {
-	for _, s := range snapshots {
-		if s.Term == initialTerm {
-			return s.Index
-		}
-	}
-	return 0
 }
 
 // warnOfOtherCluster logs a warning if the data directory belongs to a different cluster than the one
@@ -216,21 +206,23 @@ func strangersTo(cluster *membership.RaftCluster, cfg *ServerConfig) (names []st
 // (The log cleans up its own incomplete files.)
 func isLeftover(name string) bool { return strings.HasPrefix(name, "db.tmp.") }
 
-// checkDatabaseIndex returns an error if the database is older than the snapshot it belongs to.
-func checkDatabaseIndex(consistentIndex uint64, sn raftpb.Snapshot) error {
-	if consistentIndex >= sn.Metadata.Index {
+// checkDatabaseIndex returns an error if the database is older than the snapshot at snapshotIndex.
+//
+// Replaying the log would not be safe, even if the log still begins at entry 1. The database may have held
+// keys that were never in the log, such as those of a restored backup. And if the snapshot came from the
+// leader, the entries before it may never have been committed.
+func checkDatabaseIndex(consistentIndex, snapshotIndex uint64) error {
+	if consistentIndex >= snapshotIndex {
 		return nil
 	}
-	return fmt.Errorf("the database holds entries up to index %d, but the snapshot includes all up to index %d, "+
-		"and the entries between them are no longer in the log: "+
-		"replace this member, or rebuild the cluster",
-		consistentIndex, sn.Metadata.Index)
+	return fmt.Errorf("the database only has the writes up to index %d, but the log records a snapshot at %d; "+
+		"replace this member, or rebuild the cluster", consistentIndex, snapshotIndex)
 }
 
 // adviseOnLog adds recovery advice to an error about a lost or damaged log, starting with the option
-// that loses the least data. One option is to restore from the database, so the database must have
-// been opened successfully. Other errors are returned unchanged.
-func adviseOnLog(cfg *ServerConfig, err error) error {
+// that loses the least data. One option is to restore from the database, unless its consistent index
+// shows that it is empty. Other errors are returned unchanged.
+func adviseOnLog(cfg *ServerConfig, consistentIndex uint64, err error) error {
 	var damage *wal.DamageError
 	if !errors.As(err, &damage) && !errors.Is(err, wal.ErrLostEntries) && !errors.Is(err, wal.ErrFileNotFound) {
 		return err
@@ -246,13 +238,17 @@ func adviseOnLog(cfg *ServerConfig, err error) error {
 	if cfg.DedicatedWALDir != "" {
 		walDir = " --wal-dir NEW_WAL"
 	}
+	restore := "its database is empty, so you need a backup"
+	if consistentIndex > 0 {
+		restore = fmt.Sprintf("its database holds everything but the last writes and the v2 keys, so run "+
+			"'etcdctl snapshot restore %s --skip-hash-check --data-dir NEW%s' with this member's --name and --initial-* flags. "+
+			"An older backup loses more", cfg.BackendPath(), walDir)
+	}
 	return fmt.Errorf("%w. Start the other members. If they have a majority, remove this one from the cluster, "+
-		"move its data aside, and add it again. If they cannot get one, or if this is the only member: %s"+
-		"its database holds everything but the last writes and the v2 keys, so run "+
-		"'etcdctl snapshot restore %s --skip-hash-check --data-dir NEW%s' with this member's --name and --initial-* flags. "+
-		"An older backup loses more, but another member may have a better copy, "+
-		"so first read 'Rebuild the cluster' in final/deploy/RUNBOOK.md",
-		err, truncate, filepath.Join(cfg.SnapDir(), backendName), walDir)
+		"move its data directory and any --wal-dir aside, and add it again. "+
+		"If they cannot get one, or if this is the only member: %s%s. "+
+		"Another member may have a better copy, so first read 'Rebuild the cluster' in final/deploy/RUNBOOK.md",
+		err, truncate, restore)
 }
 
 // checkSupported returns an error if the log contains an entry that this build cannot execute.

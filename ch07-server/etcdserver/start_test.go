@@ -15,40 +15,70 @@ import (
 	"insideetcd/ch01-intro/api/membershippb"
 	"insideetcd/ch03-etcdraft/raftpb"
 	"insideetcd/ch05-wal-snap/fileutil"
+	"insideetcd/ch05-wal-snap/snap"
 	"insideetcd/ch05-wal-snap/wal"
 	"insideetcd/ch07-server/membership"
 )
 
-// The database is lost, or replaced with an old copy. The log still has every entry, so the member can do without
-// its snapshot. It must also be able to start again afterward.
-func TestALostDatabaseIsRebuiltFromAnUnbrokenLog(t *testing.T) {
-	for _, hasOldCopy := range []bool{false, true} {
-		cfg := quietConfig(t)
-		cfg.SnapshotCount = 10
-		m := newManualServer(t, cfg)
-		m.commit(m.join())
-		m.commit(puts(t, 4)...)
-		m.KV().Commit()
-		old, err := os.ReadFile(cfg.BackendPath())
-		require.NoError(t, err)
-		m.commit(puts(t, 6)...)
-		require.Len(t, snapshotFiles(t, cfg), 1)
-		m.Stop()
+// The log still has every entry, but it cannot show whether the database held more than those entries. The member
+// must therefore refuse to start, also if the snapshot's file is lost along with the database.
+func TestADatabaseOlderThanItsSnapshotIsRefused(t *testing.T) {
+	for name, lose := range map[string]func(cfg ServerConfig, old []byte) error{
+		"no database":           func(cfg ServerConfig, _ []byte) error { return os.Remove(cfg.BackendPath()) },
+		"no snapshot directory": func(cfg ServerConfig, _ []byte) error { return os.RemoveAll(cfg.SnapDir()) },
+		"an old database": func(cfg ServerConfig, old []byte) error {
+			return os.WriteFile(cfg.BackendPath(), old, fileutil.PrivateFileMode)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			cfg := quietConfig(t)
+			cfg.SnapshotCount = 10
+			m := newManualServer(t, cfg)
+			m.commit(m.join())
+			m.commit(puts(t, 4)...)
+			m.KV().Commit()
+			old, err := os.ReadFile(cfg.BackendPath())
+			require.NoError(t, err)
+			m.commit(puts(t, 6)...)
+			require.Len(t, snapshotFiles(t, cfg), 1)
+			m.Stop()
 
-		require.NoError(t, os.Remove(cfg.BackendPath()))
-		if hasOldCopy {
-			require.NoError(t, os.WriteFile(cfg.BackendPath(), old, fileutil.PrivateFileMode))
-		}
-		for range 2 {
-			s := started(t, cfg)
-			require.EqualValues(t, 11, s.KV().Rev(), "each of the ten puts is applied once")
-			s.Stop()
-		}
+			require.NoError(t, lose(cfg, old))
+			for range 2 { // the first start creates an empty database, which must not satisfy the second
+				_, err = NewServer(cfg)
+				require.ErrorContains(t, err, cfg.DataDir)
+				require.Regexp(t, `index [05], .* snapshot at 11; replace this member`, err)
+			}
+		})
 	}
 }
 
+// Without its snapshot's file, a member can still start from the log, provided that its database is up to date.
+func TestAMemberStartsWithADamagedSnapshotFile(t *testing.T) {
+	cfg := quietConfig(t)
+	cfg.SnapshotCount = 10
+	m := newManualServer(t, cfg)
+	m.commit(m.join())
+	m.commit(puts(t, 10)...)
+	m.Stop()
+
+	file := filepath.Join(cfg.SnapDir(), snap.FileName(manualTerm, 11))
+	require.NoError(t, os.Truncate(file, 10))
+	require.EqualValues(t, 11, started(t, cfg).KV().Rev(), "each of the ten puts is applied once")
+}
+
+// The advice about a damaged log is to restore from the database, which is useless if the database is lost too.
+func TestNoErrorAdvisesRestoringAnEmptyDatabase(t *testing.T) {
+	cfg, _, _ := withHole(t, 100, false)
+	require.NoError(t, os.Remove(cfg.BackendPath()))
+
+	_, err := NewServer(cfg)
+	require.ErrorContains(t, err, "Rebuild the cluster")
+	require.NotContains(t, err.Error(), "snapshot restore")
+}
+
 // The member has installed a snapshot from the leader, so its log lacks the changes before that snapshot.
-func TestADatabaseOlderThanItsSnapshotIsRefused(t *testing.T) {
+func TestAnInstalledSnapshotCannotBeReplacedByTheLog(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c *testCluster, members []*EtcdServer) {
 		leader, followers := leaderOf(members)
 		cfg := followers[0].Cfg
@@ -56,11 +86,10 @@ func TestADatabaseOlderThanItsSnapshotIsRefused(t *testing.T) {
 		putUntilLogIsCut(t, leader.AppliedIndex(), leader, followers[1])
 		<-c.start(cfg).ReadyNotify()
 		c.stop(cfg.Name)
-		require.NoError(t, os.Remove(cfg.BackendPath()))
+		require.NoError(t, os.RemoveAll(cfg.SnapDir()))
 
 		_, err := NewServer(cfg)
-		require.ErrorContains(t, err, cfg.DataDir)
-		require.Regexp(t, `index 0, .* snapshot at \d+;`, err, "the error must give both indexes")
+		require.Regexp(t, `index 0, .* snapshot at \d+; replace this member`, err)
 	})
 }
 

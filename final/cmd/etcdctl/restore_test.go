@@ -108,9 +108,11 @@ func TestARestoredMemberDoesNotStartWithoutItsDatabase(t *testing.T) {
 	require.NoError(t, err)
 	e.Close()
 
-	require.NoError(t, os.Remove(filepath.Join(dir, "member", "snap", "db")))
-	_, err = startIn(t, dir)
-	require.ErrorContains(t, err, "rebuild the cluster")
+	for _, lost := range []string{"snap/db", "snap"} {
+		require.NoError(t, os.RemoveAll(filepath.Join(dir, "member", lost)))
+		_, err = startIn(t, dir)
+		require.ErrorContains(t, err, "rebuild the cluster", lost)
+	}
 }
 
 // A member with --wal-dir is restored without that flag. It must not replay its old log over the restored keys,
