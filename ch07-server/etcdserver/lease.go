@@ -3,7 +3,7 @@ package etcdserver
 import (
 	"cmp"
 	"context"
-	"sync/atomic"
+	"sync"
 	"time"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
@@ -15,7 +15,7 @@ import (
 	"insideetcd/ch07-server/auth"
 )
 
-// appliedWaitLimit is how long waitCommitted waits for committed entries to be applied. It allows a second
+// appliedWaitLimit is how long catchUpTo waits for committed entries to be applied. It allows a second
 // for applying them, as in etcd, and two election timeouts for saving them. A leader whose disk is slower
 // than that transfers its leadership.
 const appliedWaitLimit = 3 * time.Second
@@ -77,32 +77,59 @@ func (s *EtcdServer) RenewHere(ctx context.Context, id lease.ID) (ttl int64, err
 	return s.machine.Lessor().Renew(ctx, id)
 }
 
-// awaitLease waits until this leader has applied any grant or revocation of the lease that a follower may
-// have applied. Otherwise it could renew a lease that the follower has reported as revoked (regression L2).
+// awaitLease implements the rule for renewals and expiries: a leader renews or expires a lease without
+// waiting for its apply loop, unless an entry that grants or revokes that lease has not been applied yet.
 //
-// It does not wait for other entries. A leader with a slow disk is always behind its followers, and a
-// stream that waited for every renewal would lose its leases.
+// A follower may already have applied such an entry and responded to the client. Without the wait, the
+// leader could renew a revoked lease (regression L2), report a new lease as unknown, or revoke a lease that
+// has been granted again. Other entries must not cause a wait, because a leader with a slow disk is always
+// behind its followers.
+//
+// The entries of earlier terms are safe even if they were never recorded. The lessor neither renews nor
+// expires leases, nor reports one as unknown, before they have all been applied (see duties.beginTerm).
 func (s *EtcdServer) awaitLease(ctx context.Context, id lease.ID) error {
-	mayBeRevoked := s.r.revocations.lastIndex(id).Load() > s.AppliedIndex()
-	if mayBeRevoked || s.machine.Lessor().Lookup(id) == nil {
-		return s.waitCommitted(ctx)
-	}
-	return nil
+	// A recorded entry that is not committed yet may be overwritten, so do not wait for it.
+	return s.catchUpTo(ctx, min(s.r.leaseChanges.lastIndex(id), s.knownCommitIndex()))
 }
 
-// revocations remembers, for each lease, the index of the last entry that this member has sent to a
-// follower in order to revoke it. The table has a fixed size. Leases that share a slot merely cause each
-// other an unnecessary wait.
-type revocations [1021]atomic.Uint64
+// leaseChanges remembers the entries that grant or revoke a lease, until they have been applied. It is safe
+// for concurrent use.
+type leaseChanges struct {
+	mu    sync.Mutex
+	last  map[lease.ID]uint64 // the highest index that has been recorded for each lease
+	queue []leaseChange       // the same entries, in the order in which they were recorded
+}
 
-func (r *revocations) lastIndex(id lease.ID) *atomic.Uint64 { return &r[uint64(id)%uint64(len(r))] }
+type leaseChange struct {
+	id    lease.ID
+	index uint64
+}
 
-func (r *revocations) record(sent []raftpb.Entry) {
-	for i := range sent {
-		if id := lease.ID(pb.RevokedLease(sent[i].Data)); id != lease.NoLease {
-			last := r.lastIndex(id)
-			last.Store(max(last.Load(), sent[i].Index))
+// lastIndex returns the index of the last recorded entry for the lease, or 0 if there is none.
+func (c *leaseChanges) lastIndex(id lease.ID) uint64 {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.last[id]
+}
+
+// record adds those of the entries that grant or revoke a lease, and forgets the ones up to the applied index.
+func (c *leaseChanges) record(entries []raftpb.Entry, applied uint64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	for _, e := range entries {
+		id := lease.ID(pb.ChangedLease(e.Data))
+		if id != lease.NoLease && e.Index > c.last[id] {
+			c.last[id] = e.Index
+			c.queue = append(c.queue, leaseChange{id, e.Index})
 		}
+	}
+
+	for len(c.queue) > 0 && c.queue[0].index <= applied {
+		if id := c.queue[0].id; c.last[id] <= applied {
+			delete(c.last, id)
+		}
+		c.queue = c.queue[1:]
 	}
 }
 
@@ -198,13 +225,17 @@ func (s *EtcdServer) LeaseLeases(ctx context.Context, r *pb.LeaseLeasesRequest) 
 }
 
 // waitCommitted waits until the entries that were committed before the call have been applied.
-// Otherwise the leader might not know about a lease or a member that a client has just added. It
-// returns ErrNotLeader if the leader changes in the meantime.
+// Otherwise the leader might not know about a key or a member that a client has just added.
 func (s *EtcdServer) waitCommitted(ctx context.Context) error {
+	return s.catchUpTo(ctx, s.knownCommitIndex())
+}
+
+// catchUpTo waits until this leader has applied the committed entry at index. It returns ErrNotLeader if
+// the leader changes in the meantime.
+func (s *EtcdServer) catchUpTo(ctx context.Context, index uint64) error {
 	if s.isStopping() {
 		return ErrStopped
 	}
-	index := s.knownCommitIndex()
 	if s.AppliedIndex() >= index {
 		return nil
 	}
@@ -227,5 +258,5 @@ func (s *EtcdServer) waitCommitted(ctx context.Context) error {
 
 // knownCommitIndex returns the commit index, including entries that only the followers have saved so far.
 func (s *EtcdServer) knownCommitIndex() uint64 {
-	return max(s.CommittedIndex(), s.r.commitIndexSentAsLeader())
+	return max(s.CommittedIndex(), s.r.sentCommitIndex.Load())
 }

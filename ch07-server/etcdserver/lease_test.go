@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
+	"insideetcd/ch03-etcdraft/raftpb"
 	"insideetcd/ch06-storage/lease"
 )
 
@@ -17,6 +18,10 @@ func grant(t testing.TB, s *EtcdServer, id, ttl int64) *pb.LeaseGrantResponse {
 	resp, err := s.LeaseGrant(t.Context(), &pb.LeaseGrantRequest{ID: id, TTL: ttl})
 	require.NoError(t, err)
 	return resp
+}
+
+func entryGrant(t testing.TB, id int64) raftpb.Entry {
+	return entryV3(t, &pb.InternalRaftRequest{LeaseGrant: &pb.LeaseGrantRequest{ID: id, TTL: 60}})
 }
 
 func putWithLease(t testing.TB, s *EtcdServer, key string, id int64) {
@@ -188,4 +193,23 @@ func TestDistantMembersKeepUpWithManyExpiredLeases(t *testing.T) {
 		time.Sleep(10*time.Second + 5*time.Second)
 		require.Zero(t, len(leader.machine.Lessor().Leases()), "no lease may be left 5 seconds after they expired")
 	})
+}
+
+// Entries 1 and 3 concern lease 7, and entry 2 concerns lease 8. Each is recorded again for every follower.
+func TestLeaseChangesAreForgottenOnceTheyAreApplied(t *testing.T) {
+	entries := []raftpb.Entry{entryGrant(t, 7), entryGrant(t, 8), entryGrant(t, 7)}
+	for i := range entries {
+		entries[i].Index = uint64(i + 1)
+	}
+	c := leaseChanges{last: map[lease.ID]uint64{}}
+	c.record(entries, 0)
+	c.record(entries[:1], 0)
+	require.Equal(t, map[lease.ID]uint64{7: 3, 8: 2}, c.last)
+	require.Len(t, c.queue, 3)
+
+	c.record(nil, 2)
+	require.Equal(t, map[lease.ID]uint64{7: 3}, c.last)
+	c.record(entries, 3) // A slow follower gets the entries after the leader has applied them.
+	require.Empty(t, c.last)
+	require.Empty(t, c.queue)
 }

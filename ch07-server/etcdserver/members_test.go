@@ -2,6 +2,7 @@ package etcdserver
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math"
 	"net/http"
@@ -278,20 +279,26 @@ func TestAFollowerRepeatsItsRequestToTheLeader(t *testing.T) {
 	require.ErrorIs(t, err, ErrNoLeader, "no member asks itself over the network")
 }
 
-// The response to a lease request must reflect every entry that was committed before the request.
+// The response to a renewal must reflect every grant of its lease that was committed before the request.
 func TestALeaseRequestWaitsForApply(t *testing.T) {
 	m, _ := newMemberAmong(t)
 	m.r.lead.Store(uint64(m.ID()))
-	m.r.committedIndex.Store(m.AppliedIndex() + 1)
+	entries := m.save(entryGrant(t, 7))
+	m.r.report(raft.Ready{Entries: entries}, m)
 
 	// The context is already canceled, so RenewHere returns that error if it waits.
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	_, err := m.RenewHere(ctx, 7)
-	require.ErrorIs(t, err, context.Canceled, "the lease may have been granted by the entry that is not applied")
-	m.r.committedIndex.Store(m.AppliedIndex())
-	_, err = m.RenewHere(ctx, 7)
-	require.NotErrorIs(t, err, context.Canceled, "once all entries are applied, there is nothing to wait for")
+	waits := func(id lease.ID) bool {
+		_, err := m.RenewHere(ctx, id)
+		return errors.Is(err, context.Canceled)
+	}
+	require.False(t, waits(7), "an entry that is not committed may never be applied")
+	m.r.committedIndex.Store(m.last)
+	require.True(t, waits(7))
+	require.False(t, waits(8), "the entry concerns another lease")
+	m.apply(entries...)
+	require.False(t, waits(7), "once the entry is applied, there is nothing to wait for")
 }
 
 // A member sends its ID not only on Raft streams, but also with individual HTTP requests.

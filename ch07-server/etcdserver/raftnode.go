@@ -17,6 +17,7 @@ import (
 	"insideetcd/ch03-etcdraft/raftpb"
 	"insideetcd/ch05-wal-snap/durable"
 	"insideetcd/ch05-wal-snap/snap"
+	"insideetcd/ch06-storage/lease"
 	"insideetcd/ch07-server/apply"
 	"insideetcd/ch07-server/membership"
 )
@@ -103,8 +104,8 @@ type raftNode struct {
 	// which is also valid for all earlier requests.
 	readStateC chan raft.ReadState
 
-	confirmations *waiters    // the calls of duties.ConfirmLeadership, which bypass the read loop
-	revocations   revocations // written only with sendMu held
+	confirmations *waiters     // the calls of duties.ConfirmLeadership, which bypass the read loop
+	leaseChanges  leaseChanges // see EtcdServer.awaitLease
 
 	// confChanging holds a token from the moment a committed configuration change is passed to the
 	// apply loop until Advance has been called. See awaitChange.
@@ -143,6 +144,7 @@ func newRaftNode(cfg *ServerConfig, b *bootstrapped, sender *messageSender,
 		leaderChanged: make(chan struct{}),
 		readStateC:    make(chan raft.ReadState, 1),
 		confirmations: newWaiters(),
+		leaseChanges:  leaseChanges{last: map[lease.ID]uint64{}},
 		confChanging:  make(chan struct{}, 1),
 		stopc:         make(chan struct{}),
 		done:          make(chan struct{}),
@@ -318,8 +320,8 @@ func (r *raftNode) holdDatabase(snapshot raftpb.Snapshot) (*snap.HeldDB, error) 
 	return database, nil
 }
 
-// report makes the leader, the term and the ReadIndex responses in rd available to the rest of the
-// server. None of them has to wait until rd has been saved.
+// report makes the leader, the term, the lease changes and the ReadIndex responses in rd available to the
+// rest of the server. None of them has to wait until rd has been saved.
 func (r *raftNode) report(rd raft.Ready, h raftReadyHandler) {
 	if rd.SoftState != nil {
 		r.lead.Store(rd.SoftState.Lead)
@@ -331,6 +333,7 @@ func (r *raftNode) report(rd raft.Ready, h raftReadyHandler) {
 	if !raft.IsEmptyHardState(rd.HardState) {
 		r.term.Store(rd.HardState.Term)
 	}
+	r.leaseChanges.record(rd.Entries, r.applied.index.Load()) // a sole member never sends its entries
 	for _, response := range rd.ReadStates {
 		if id, ok := bytes.CutPrefix(response.RequestCtx, []byte(confirmationPrefix)); ok {
 			r.confirmations.trigger(requestIDOf(id), apply.Result{})
@@ -370,7 +373,8 @@ func (r *raftNode) send(messages []raftpb.Message) {
 		if commit := messages[i].Commit; commit > r.sentCommitIndex.Load() {
 			r.sentCommitIndex.Store(commit)
 		}
-		r.revocations.record(messages[i].Entries)
+		// An early Ready has no Entries, so report has not seen the entries in its messages.
+		r.leaseChanges.record(messages[i].Entries, r.applied.index.Load())
 	}
 	r.sender.send(messages)
 }

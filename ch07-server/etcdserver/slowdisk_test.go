@@ -249,7 +249,7 @@ func TestRenewedLeasesSurviveASlowDisk(t *testing.T) {
 	}
 }
 
-// The followers have revoked a lease and responded to the client, while the leader is still writing that entry.
+// The followers have revoked a lease and responded to the client, before the leader has written that entry.
 // The leader must not renew that lease, although it renews others without waiting.
 func TestRegression_L2_ALeaderWithASlowDiskRenewsNoRevokedLease(t *testing.T) {
 	withDisks(t, func(t *testing.T, members []*EtcdServer, stick func(*EtcdServer) *stuckDisk) {
@@ -257,6 +257,7 @@ func TestRegression_L2_ALeaderWithASlowDiskRenewsNoRevokedLease(t *testing.T) {
 		grant(t, leader, 7, 60)
 		grant(t, leader, 8, 60)
 		disk := stick(leader)
+		put(t, others[0], "k", "v") // The save loop stops here, so the revocation goes out in an early Ready.
 		_, err := others[0].LeaseRevoke(t.Context(), &pb.LeaseRevokeRequest{ID: 7})
 		require.NoError(t, err)
 
@@ -265,6 +266,76 @@ func TestRegression_L2_ALeaderWithASlowDiskRenewsNoRevokedLease(t *testing.T) {
 		time.AfterFunc(leader.Cfg.tick(), disk.heal)
 		_, err = leader.LeaseRenew(t.Context(), 7)
 		require.ErrorIs(t, err, ErrLeaseNotFound, "L2: the lease was revoked before the renewal began")
+	})
+}
+
+// A client that closes a session may still have a renewal of its lease in the stream. The leader must respond
+// without waiting for unrelated entries, because the client's other renewals are queued behind that one.
+func TestALeaseThatIsGoneDoesNotHoldUpAStream(t *testing.T) {
+	withDisks(t, func(t *testing.T, members []*EtcdServer, stick func(*EtcdServer) *stuckDisk) {
+		leader, others := leaderOf(members)
+		grant(t, leader, 7, 60)
+		_, err := leader.LeaseRevoke(t.Context(), &pb.LeaseRevokeRequest{ID: 7})
+		require.NoError(t, err)
+		stick(leader)
+		grant(t, others[0], 8, 60)
+
+		began := time.Now()
+		_, err = others[0].LeaseRenew(t.Context(), 7)
+		require.ErrorIs(t, err, ErrLeaseNotFound)
+		require.Less(t, time.Since(began), leader.Cfg.tick())
+	})
+}
+
+// The leader's database has stalled, but its log works, so it remains the leader and the followers keep serving.
+// The abandoned lease 7 must expire, and the renewed lease 8 must survive.
+func TestLeasesExpireWhileTheLeadersDatabaseIsStalled(t *testing.T) {
+	withStalledLeader(t, func(t *testing.T, leader, follower *EtcdServer) {
+		for range 8 {
+			time.Sleep(time.Second)
+			_, err := follower.LeaseRenew(t.Context(), 8)
+			require.NoError(t, err)
+		}
+		require.Equal(t, leader.ID(), follower.Leader())
+		require.Nil(t, follower.machine.Lessor().Lookup(7))
+		require.NotNil(t, follower.machine.Lessor().Lookup(8))
+	})
+}
+
+// Lease 7 expires on the stalled leader, but a client has meanwhile revoked it and granted it again.
+func TestAStalledLeaderDoesNotRevokeALeaseThatWasGrantedAgain(t *testing.T) {
+	withStalledLeader(t, func(t *testing.T, _, follower *EtcdServer) {
+		_, err := follower.LeaseRevoke(t.Context(), &pb.LeaseRevokeRequest{ID: 7})
+		require.NoError(t, err)
+		grant(t, follower, 7, 600)
+
+		time.Sleep(20 * time.Second)
+		require.NotNil(t, follower.machine.Lessor().Lookup(7))
+	})
+}
+
+// withStalledLeader grants the leases 7 and 8 with a TTL of five seconds, and then stalls the leader's apply loop
+// at a put before it runs fn.
+func withStalledLeader(t *testing.T, fn func(t *testing.T, leader, follower *EtcdServer)) {
+	inBrakedCluster(t, func(t *testing.T, c *brakedCluster) {
+		grant(t, c.leader, 7, 5)
+		grant(t, c.leader, 8, 5)
+		c.holdApplyLoop(c.leader)
+		put(t, c.follower, "k", "v")
+		fn(t, c.leader, c.follower)
+	})
+}
+
+// A member becomes the leader before it has applied the grant of a lease. It must not report the lease as unknown.
+func TestANewLeaderKnowsTheLeasesOfEarlierTerms(t *testing.T) {
+	inBrakedCluster(t, func(t *testing.T, c *brakedCluster) {
+		release := c.holdApplyLoop(c.follower)
+		grant(t, c.other, 7, 60)
+		require.NoError(t, c.leader.MoveLeader(t.Context(), c.follower.ID()))
+
+		time.AfterFunc(time.Second, release)
+		_, err := c.other.LeaseRenew(t.Context(), 7)
+		require.NoError(t, err)
 	})
 }
 

@@ -1,6 +1,7 @@
 package etcdserverpb
 
 import (
+	"cmp"
 	"fmt"
 
 	"google.golang.org/protobuf/encoding/protowire"
@@ -56,14 +57,15 @@ func decodeInternal(data []byte) (*InternalRaftRequest, *Request, error) {
 // InternalRaftRequest.
 func MayBeV2(data []byte) bool { return mayHaveField(data, 2) }
 
-// RevokedLease returns the ID of the lease that an entry revokes, or 0 if it revokes none. It decodes
-// only entries that have field 9, which is lease_revoke in an InternalRaftRequest.
-func RevokedLease(data []byte) int64 {
-	if !mayHaveField(data, 9) {
+// ChangedLease returns the ID of the lease that an entry grants or revokes, or 0 if it does neither. It
+// decodes only entries that have field 8 or 9, which are lease_grant and lease_revoke in an
+// InternalRaftRequest.
+func ChangedLease(data []byte) int64 {
+	if !mayHaveField(data, 8) && !mayHaveField(data, 9) {
 		return 0
 	}
 	r, _, _ := DecodeRaftEntry(data) // r is nil after an error
-	return r.GetLeaseRevoke().GetID()
+	return cmp.Or(r.GetLeaseGrant().GetID(), r.GetLeaseRevoke().GetID())
 }
 
 func mayHaveField(data []byte, field protowire.Number) bool {
