@@ -102,6 +102,11 @@ func TestValidateNamesTheMistake(t *testing.T) {
 		{"a revocation list without a CA", func(c *Config) {
 			c.ListenClientUrls, c.ClientAutoTLS, c.ClientTLSInfo.CRLFile = mustURLs("https://127.0.0.1:2379"), true, "r"
 		}, "--client-crl-file has no effect without a CA: remove it, or give --trusted-ca-file"},
+		{"a check of self-signed peers", func(c *Config) {
+			c.ListenPeerUrls, c.PeerAutoTLS, c.PeerTLSInfo.ClientCertAuth = mustURLs("https://127.0.0.1:2380"), true, true
+		}, "--peer-auto-tls cannot be used with"},
+		{"a CA for self-signed peers, on http", func(c *Config) { c.PeerAutoTLS, c.PeerTLSInfo.TrustedCAFile = true, "a" },
+			"--peer-auto-tls cannot be used with"},
 		{"cipher suite", func(c *Config) { c.CipherSuites = []string{"ROT13"} },
 			`--cipher-suites: unexpected TLS cipher suite "ROT13"`},
 		{"a validity of zero years", func(c *Config) { c.SelfSignedCertValidity, c.PeerAutoTLS = 0, true },
@@ -145,6 +150,14 @@ func TestAdvertisedPeerURLsMustMatchTheInitialCluster(t *testing.T) {
 	require.ErrorContains(t, checkNewMember(t, c), "lookup m..invalid")
 	c.InitialCluster = "default=http://b:1,default=http://a:1"
 	c.AdvertisePeerUrls = mustURLs("http://a:1,http://b:1")
+	require.NoError(t, checkNewMember(t, c))
+}
+
+// A member that joins gets its peer URLs from the cluster, so it does not need --initial-advertise-peer-urls.
+func TestAJoiningMemberNeedNotAdvertiseItsPeerURLs(t *testing.T) {
+	c := NewConfig()
+	c.ClusterState = ClusterStateFlagExisting
+	c.InitialCluster = "old=http://127.0.0.1:1,default=http://127.0.0.1:2"
 	require.NoError(t, checkNewMember(t, c))
 }
 

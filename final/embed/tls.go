@@ -55,10 +55,17 @@ func (c *Config) checkTLS() error {
 		}
 	}
 
+	// A member with a self-signed certificate verifies no peer that it dials, and no peer could verify it.
+	peer := c.PeerTLSInfo
+	if c.PeerAutoTLS && peer.CertFile == "" && (peer.ClientCertAuth || peer.TrustedCAFile != "") {
+		return errors.New("--peer-auto-tls cannot be used with --peer-client-cert-auth or --peer-trusted-ca-file, " +
+			"because no CA has signed its certificate: remove those flags, or give --peer-cert-file and --peer-key-file")
+	}
+
 	if err := checkEffect(c.ClientTLSInfo, c.urlsForClients(), "client", "--"); err != nil {
 		return err
 	}
-	return checkEffect(c.PeerTLSInfo, c.ListenPeerUrls, "peer", "--peer-")
+	return checkEffect(peer, c.ListenPeerUrls, "peer", "--peer-")
 }
 
 func (c *Config) urlsForClients() []url.URL {
@@ -138,19 +145,11 @@ func (c *Config) prepareTLS() (err error) {
 	return nil
 }
 
-// prepared returns a copy of info with the configured cipher suites and TLS versions filled in, after
-// checking that the files named in info can be loaded. If auto is set and info has no certificate, a
-// self-signed certificate is generated in dir, which is relative to the data directory. If none of the
-// listen URLs uses TLS, info is returned unchanged.
+// prepared returns a copy of info with the configured cipher suites and TLS versions filled in. If auto is
+// set and info has no certificate, a self-signed certificate is generated in dir, which is relative to the
+// data directory. That happens even if no listen URL uses TLS, because a member also dials with its peer
+// settings. If a listen URL does use TLS, prepared checks that the files named in info can be loaded.
 func (c *Config) prepared(info transport.TLSInfo, auto bool, listen []url.URL, dir string) (transport.TLSInfo, error) {
-	if !slices.ContainsFunc(listen, secure) {
-		if info.CertFile != "" {
-			c.logger().Warn("the certificate is not used, because no listen URL begins with https",
-				"cert-file", info.CertFile)
-		}
-		return info, nil
-	}
-
 	if auto && info.CertFile != "" {
 		c.logger().Warn("a certificate was provided, so no self-signed one is created", "cert-file", info.CertFile)
 	}
@@ -170,7 +169,13 @@ func (c *Config) prepared(info transport.TLSInfo, auto bool, listen []url.URL, d
 	if info.MinVersion, info.MaxVersion, err = c.tlsVersions(); err != nil {
 		return info, err
 	}
-	_, err = info.ServerConfig()
+
+	if slices.ContainsFunc(listen, secure) {
+		_, err = info.ServerConfig()
+	} else if info.CertFile != "" {
+		c.logger().Warn("incoming connections are not encrypted, because no listen URL begins with https",
+			"cert-file", info.CertFile)
+	}
 	return info, err
 }
 

@@ -197,3 +197,19 @@ func TestAutoTLS(t *testing.T) {
 	require.Equal(t, "v", string(resp.Kvs[0].Value))
 	checkPeerPort()
 }
+
+// While a cluster moves from http to https, a member that still listens on http has to dial one that has moved.
+func TestThePeerSettingsApplyToDialingWithoutATLSListener(t *testing.T) {
+	moved := secured(t)
+	moved.ClientAutoTLS, moved.PeerAutoTLS = true, true
+	address := running(t, moved).Peers[0].Addr().String()
+
+	c := config(t.TempDir())
+	c.PeerAutoTLS, c.TlsMaxVersion = true, "TLS1.2"
+	dialing, err := running(t, c).Server.Cfg.PeerTLSInfo.ClientConfig()
+	require.NoError(t, err)
+	conn, err := tls.Dial("tcp", address, dialing)
+	require.NoError(t, err)
+	defer conn.Close()
+	require.EqualValues(t, tls.VersionTLS12, conn.ConnectionState().Version)
+}

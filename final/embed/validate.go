@@ -125,11 +125,14 @@ func (c *Config) checkCluster() error {
 }
 
 // checkNewMember checks that InitialCluster and AdvertisePeerUrls agree about this member's peer URLs. That
-// matters only when the member first starts, because afterward the membership is read from the data
-// directory.
+// matters only when the member founds a cluster. A member that joins one gets the membership from its peers,
+// and a member that restarts reads it from the data directory.
 func (c *Config) checkNewMember(peers map[string][]string) error {
 	if len(peers[c.Name]) == 0 {
 		return fmt.Errorf("couldn't find local name %q in the initial cluster configuration", c.Name)
+	}
+	if c.ClusterState == ClusterStateFlagExisting {
+		return nil
 	}
 
 	ctx, cancel := context.WithTimeout(context.Background(), membership.ResolveTimeout)

@@ -59,7 +59,7 @@ const accepted = `
 --auto-tls
 --peer-cert-file=c --peer-key-file=k --peer-trusted-ca-file=a --peer-client-cert-auth --peer-crl-file=r --peer-cert-allowed-cn=n --listen-peer-urls=https://127.0.0.1:1
 --peer-client-cert-file=c --peer-client-key-file=k
---peer-auto-tls --peer-trusted-ca-file=a --peer-cert-allowed-hostname=h --listen-peer-urls=https://127.0.0.1:1
+--peer-cert-file=c --peer-key-file=k --peer-trusted-ca-file=a --peer-cert-allowed-hostname=h --listen-peer-urls=https://127.0.0.1:1
 --peer-skip-client-san-verification
 --experimental-peer-skip-client-san-verification
 --peer-auto-tls
