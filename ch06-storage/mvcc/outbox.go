@@ -1,6 +1,10 @@
 package mvcc
 
-import "sync"
+import (
+	"bytes"
+	"slices"
+	"sync"
+)
 
 const (
 	// outboxBytes limits the size of the responses waiting in one stream's outbox. A list of events
@@ -22,8 +26,9 @@ const (
 //
 // Invariants:
 //  1. Responses are taken in the order in which they were added.
-//  2. The outbox holds at most limit bytes, except that an empty outbox accepts a response of any
-//     size, because the events of a transaction cannot be split.
+//  2. The outbox holds at most limit bytes, with two exceptions. An empty outbox accepts a response of
+//     any size, because the events of a transaction cannot be split. And a response with the same events
+//     as the newest one is always accepted. It shares that list, and each watcher has only one such response.
 //  3. If a response has been refused, or a watcher's final response is waiting, the next call to
 //     [outbox.take] reports needsFollowUp.
 //  4. If responses are waiting and the outbox is not locked, the ready channel has been signaled.
@@ -72,10 +77,14 @@ func (o *outbox) count() {
 // the outbox with [outbox.hold].
 func (o *outbox) add(r WatchResponse) bool {
 	cost := responseBytes
-	if !isSameList(o.newest, r.Events) {
+	isShared := isSameList(o.newest, r.Events)
+	if isShared {
+		// Refusing r would save almost no memory, and its events would have to be read again.
+		r.Events = o.newest
+	} else {
 		cost += bytesOf(r.Events)
 	}
-	if len(o.waiting) > 0 && o.bytes+cost > o.limit {
+	if !isShared && len(o.waiting) > 0 && o.bytes+cost > o.limit {
 		o.needsFollowUp = true
 		return false
 	}
@@ -90,8 +99,10 @@ func (o *outbox) add(r WatchResponse) bool {
 	return true
 }
 
+// isSameList reports whether a and b hold the same events, and are not empty. It compares the contents,
+// because each watcher that is catching up has a list of its own.
 func isSameList(a, b []Event) bool {
-	return len(a) == len(b) && len(a) > 0 && &a[0] == &b[0]
+	return len(a) > 0 && slices.EqualFunc(a, b, func(x, y Event) bool { return bytes.Equal(x, y) })
 }
 
 func bytesOf(events []Event) (n int) {
@@ -144,7 +155,7 @@ func (o *outbox) drop(id WatchID) (dropped int) {
 	}
 	dropped = len(o.waiting) - len(kept)
 	clear(o.waiting[len(kept):])
-	o.waiting = kept
+	o.waiting, o.newest = kept, nil
 	o.count()
 	return dropped
 }

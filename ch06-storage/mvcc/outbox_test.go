@@ -45,7 +45,7 @@ func TestOutboxKeepsOrderAndSignalsOnce(t *testing.T) {
 
 // An outbox refuses a response that would exceed its limit, unless it is empty. After a refusal, o.take tells
 // the stream to follow up by resuming the refused watcher. Each response costs responseBytes in addition to its
-// events, so two responses with 500 bytes of events do not fit in 1,000 bytes.
+// events, so responses with 500 and 499 bytes of events do not fit in 1,000 bytes.
 func TestOutboxRefusesWhatDoesNotFit(t *testing.T) {
 	o := newOutbox(1000)
 	require.True(t, offerTo(o, WatchResponse{Events: eventsOfSize(5000)}), "a single response always fits")
@@ -53,7 +53,7 @@ func TestOutboxRefusesWhatDoesNotFit(t *testing.T) {
 	_, needsFollowUp := o.take()
 	require.True(t, needsFollowUp, "a response was refused")
 	require.True(t, offerTo(o, WatchResponse{Events: eventsOfSize(500)}))
-	require.False(t, offerTo(o, WatchResponse{Events: eventsOfSize(500)}))
+	require.False(t, offerTo(o, WatchResponse{Events: eventsOfSize(499)}))
 	require.True(t, offerTo(o, WatchResponse{Events: eventsOfSize(300)}))
 }
 
@@ -63,7 +63,8 @@ func TestSharedEventsCountOnce(t *testing.T) {
 	for id := range WatchID(1000) {
 		require.True(t, offerTo(o, WatchResponse{WatchID: id, Events: shared}), "%d", id)
 	}
-	require.False(t, offerTo(o, WatchResponse{Events: shared}))
+	require.Equal(t, o.limit, o.bytes)
+	require.False(t, offerTo(o, WatchResponse{Events: eventsOfSize(1)}))
 }
 
 // Dropping a watcher removes its responses and keeps the others. The gauge of pending events must follow every

@@ -302,8 +302,12 @@ func (s *watched) requireHubInvariants(streams ...*receivers) {
 		}
 		require.Equal(s.t, slow, st.slow, "hub invariant 3")
 		require.False(s.t, st.held)
-		if n := len(st.box.waiting); n > 1 {
-			require.LessOrEqual(s.t, st.box.bytes, st.box.limit, "outbox invariant 2")
+
+		waiting := st.box.waiting
+		hasOtherEvents := func(r WatchResponse) bool { return !isSameList(waiting[0].Events, r.Events) }
+		if len(waiting) > 1 && slices.ContainsFunc(waiting, hasOtherEvents) {
+			oneResponsePerWatcher := int(h.nextSeq) * responseBytes
+			require.LessOrEqual(s.t, st.box.bytes, st.box.limit+oneResponsePerWatcher, "outbox invariant 2")
 		}
 	}
 	want := []int{counts[synced], counts[unsynced], counts[victim]}

@@ -64,7 +64,8 @@ func TestASlowReceiverGetsEveryEvent(t *testing.T) {
 	})
 }
 
-// A receiver that never takes responses must use no more memory than its stream's limit.
+// A receiver that never takes responses must use no more memory than its stream's limit, plus the fixed cost of
+// one response for each of its hundred watchers.
 func TestAStuckReceiverUsesBoundedMemory(t *testing.T) {
 	inBubble(t, func(t *testing.T, s *watched) {
 		stuck, other := s.stream().roomFor(10_000), s.stream()
@@ -77,7 +78,7 @@ func TestAStuckReceiverUsesBoundedMemory(t *testing.T) {
 			synctest.Wait()
 			require.Len(t, other.take(), 1)
 		}
-		require.LessOrEqual(t, stuck.inside().box.bytes, 10_000)
+		require.LessOrEqual(t, stuck.inside().box.bytes, 10_000+100*responseBytes)
 
 		// The arguments are the numbers of synced watchers, unsynced watchers and victims.
 		s.requireCounts(1, 0, 100)
