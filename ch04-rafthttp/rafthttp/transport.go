@@ -122,6 +122,7 @@ type Transport struct {
 	pipelineRt http.RoundTripper // has no such timeouts, because each request sets its own
 	closeIdle  func()            // closes the idle connections of both round trippers
 	refusals   logbound.Reasons  // why requests have been refused recently
+	mustStop   sync.Once         // see reportCriticalError
 
 	mu      sync.RWMutex
 	stopped bool
@@ -449,9 +450,10 @@ func (t *Transport) reportUndelivered(m *pb.Message) {
 	}
 }
 
-// reportCriticalError tells the server, through ErrorC, that this member has to stop.
+// reportCriticalError tells the server, through ErrorC, that this member has to stop. It logs only the first
+// error, because a member whose disk is stuck cannot stop, and keeps being refused.
 func (t *Transport) reportCriticalError(err error) {
-	t.lg.Error("this member has to stop", "error", err)
+	t.mustStop.Do(func() { t.lg.Error("this member has to stop", "error", err) })
 	select {
 	case t.ErrorC <- err:
 	default: // an earlier error is still pending, or nobody is listening

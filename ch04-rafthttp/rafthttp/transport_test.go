@@ -5,6 +5,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -293,6 +294,11 @@ func TestRemovedMembersAreInformed(t *testing.T) {
 			b.send(a, pb.Message{Type: pb.MsgVote, Term: 1})
 			require.ErrorIs(t, <-b.tr.ErrorC, ErrMemberRemoved, "403 stops the member that has posted")
 			require.Empty(t, a.received(), "raft never sees a message of a removed member")
+
+			// A member whose disk is stuck cannot stop, and keeps sending.
+			b.send(a, pb.Message{Type: pb.MsgVote, Term: 2})
+			synctest.Wait()
+			require.Equal(t, 1, strings.Count(b.log.String(), "has to stop"))
 		})
 	})
 }

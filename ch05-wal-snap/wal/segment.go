@@ -39,7 +39,7 @@ func parseWalName(name string) (segmentName, error) {
 	return n, nil
 }
 
-// Exist reports whether dir contains a log, that is, at least one file whose name ends in .wal. A
+// Exist reports whether dir contains a log, that is, at least one file with the name of a segment. A
 // directory that does not exist has no log. For one that cannot be listed, Exist returns an error,
 // because a log that is only unreadable must not be taken for lost.
 func Exist(dir string) (bool, error) { return Config{}.Exist(dir) }
@@ -51,7 +51,10 @@ func (c Config) Exist(dir string) (bool, error) {
 		return false, fmt.Errorf("cannot look for the write-ahead log: %w", err)
 	}
 
-	isSegment := func(e os.DirEntry) bool { return strings.HasSuffix(e.Name(), segmentSuffix) }
+	isSegment := func(e os.DirEntry) bool {
+		_, err := parseWalName(e.Name())
+		return err == nil
+	}
 	return slices.ContainsFunc(entries, isSegment), nil
 }
 

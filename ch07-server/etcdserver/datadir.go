@@ -142,7 +142,7 @@ func checkSecondLog(cfg *ServerConfig, consistentIndex uint64) error {
 	freshRestore := walpb.Snapshot{Index: consistentIndex, Term: initialTerm}
 	if slices.Contains(snapshots, freshRestore) {
 		return fmt.Errorf("there is a log in %s, from a restore without --wal-dir: start without that flag too, "+
-			"or move %s aside and put that log in its place, or restore again with --data-dir NEW --wal-dir NEW_WAL",
+			"or move %s aside and then move that log to its place, or restore again with --data-dir NEW --wal-dir NEW_WAL",
 			second, cfg.WALDir())
 	}
 	cfg.logger().Warn("there is a log in the data directory, which is ignored because of --wal-dir", "path", second)

@@ -76,8 +76,13 @@ func TestADefragmentationLeavesSpaceForASegment(t *testing.T) {
 	require.Greater(t, cfg.machine().Database.DiskReserve, wal.DefaultSegmentBytes)
 }
 
-func TestAnUnrelatedFileNamedDBIsIgnored(t *testing.T) {
-	cfg := quietConfig(t)
-	require.NoError(t, os.WriteFile(filepath.Join(cfg.DataDir, "db"), nil, 0o600))
-	require.NoError(t, checkDataDir(&cfg))
+// The files of other programs must not make a new data directory look like a part of another one.
+func TestUnrelatedFilesAreIgnored(t *testing.T) {
+	for _, name := range []string{"db", "app.duckdb.wal", "wal/app.duckdb.wal"} {
+		cfg := quietConfig(t)
+		path := filepath.Join(cfg.DataDir, name)
+		require.NoError(t, os.MkdirAll(filepath.Dir(path), 0o700))
+		require.NoError(t, os.WriteFile(path, nil, 0o600))
+		require.NoError(t, checkDataDir(&cfg), name)
+	}
 }

@@ -214,7 +214,8 @@ func (s *EtcdServer) obstacle() string {
 	case s.r.checking.Load():
 		return "the initial corruption check is still running"
 	case s.Leader() != 0:
-		return "it is waiting for entries from the leader, " + s.Leader().String()
+		return "it is waiting for entries from the leader, " + s.Leader().String() +
+			"; if it needs a snapshot, the leader must be able to connect to its peer port"
 	case refusal != nil:
 		return (*refusal).Error()
 	}

@@ -66,6 +66,26 @@ func TestAMemberThatCannotBeDialedJoins(t *testing.T) {
 	})
 }
 
+// The leader has cut its log, so the new member needs a snapshot, which the leader cannot send to it.
+func TestAMemberThatCannotBeDialedSaysWhatASnapshotNeeds(t *testing.T) {
+	behindFirewall := func(cfg ServerConfig) ServerConfig { return withFirewall(cfg, "m1") }
+	inClusterOf(t, 1, behindFirewall, func(t *testing.T, c *testCluster, members []*EtcdServer) {
+		time.Sleep(time.Second) // the leader sets the cluster version
+		putUntilLogIsCut(t, 1, members[0])
+		cfg := c.memberConfig(1, 2)
+		cfg.NewCluster = false
+		learner := membership.NewMember("", cfg.PeerURLs, "", nil)
+		learner.IsLearner = true
+		_, err := members[0].AddMember(t.Context(), *learner)
+		require.NoError(t, err)
+
+		added := c.start(cfg)
+		time.Sleep(15 * time.Second)
+		require.False(t, isReady(added))
+		require.Contains(t, added.obstacle(), "peer port")
+	})
+}
+
 // A member that is not ready has to say why, repeatedly, but not for every message that it rejects.
 func TestAMemberSaysWhatItIsWaitingFor(t *testing.T) {
 	for _, tc := range []struct {

@@ -129,7 +129,10 @@ const snapshotChunkBytes = 32 << 10
 // snapshotChunkTimeout is how long a client may take to accept one chunk before it is disconnected. A
 // stalled snapshot wastes disk space, because it keeps database pages from being reused, and after a
 // defragmentation it keeps the old database file's space from being freed.
-const snapshotChunkTimeout = 30 * time.Second
+//
+// The timeout is long because a socket's buffers can hold megabytes, and make room for more in large steps.
+// To the server, a slow but steady client therefore seems to pause for minutes.
+const snapshotChunkTimeout = 5 * time.Minute
 
 // Snapshot streams a consistent copy of the database in chunks of 32 KiB. Each response includes the
 // number of bytes that remain, and one final response carries the SHA-256 checksum:

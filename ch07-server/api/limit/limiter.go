@@ -169,7 +169,7 @@ const (
 )
 
 var logMessages = map[Refusal]string{
-	RefusedConnection: "closed an inactive connection to make room for a new one; raise the limit on open files",
+	RefusedConnection: "closed an inactive connection to make room for a new one; see 'Limits for clients' in final/REFERENCE.md",
 	RefusedSnapshot:   "closed a connection whose client does not read its snapshot",
 }
 

@@ -6,6 +6,7 @@ import (
 	"io"
 	"log/slog"
 	"net"
+	"strings"
 	"net/http"
 	"sync"
 	"testing"
@@ -99,6 +100,8 @@ func requireOpen(t *testing.T, c net.Conn, msg string) {
 func TestTheLongestSilentConnectionIsClosedFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newTestPort(t, 3)
+		var logged strings.Builder
+		c.limiter.lg = slog.New(slog.NewTextHandler(&logged, nil))
 		refused := count(t, RefusedConnection) // This metric counts the connections closed to make room.
 		used, server := c.connect()
 		c.request(server)
@@ -112,6 +115,7 @@ func TestTheLongestSilentConnectionIsClosedFirst(t *testing.T) {
 			requireOpen(t, other, "closing one connection makes enough room, so the others must stay open")
 		}
 		require.EqualValues(t, 1, count(t, RefusedConnection)-refused)
+		require.Contains(t, logged.String(), "Limits for clients", "only some limits depend on the number of open files")
 	})
 }
 

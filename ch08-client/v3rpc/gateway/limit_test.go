@@ -333,10 +333,27 @@ func TestAnUnreadSnapshotTimesOut(t *testing.T) {
 		request := calls(1, "Maintenance/Snapshot", 0, &pb.SnapshotRequest{})
 		// The extra bytes are an empty DATA frame that ends the request on stream 1.
 		conn := m.dial(append(request, 0, 0, 0, byte(http2.FrameData), byte(http2.FlagDataEndStream), 0, 0, 0, 1))
-		time.Sleep(time.Minute)
+		time.Sleep(6 * time.Minute)
 		require.NoError(m.t, conn.SetReadDeadline(time.Now().Add(time.Second)))
 		// Copy returns nil at EOF. If the connection were still open, it would fail at the deadline.
 		_, err := io.Copy(io.Discard, conn)
 		require.NoError(m.t, err, "the server has closed the connection")
+	})
+}
+
+// A socket's buffers can hold megabytes, and make room for more in large steps. A client that steadily reads
+// 30 kB per second therefore looks to the server like one that pauses for minutes.
+func TestASlowClientGetsItsWholeSnapshot(t *testing.T) {
+	withLimits(t, 2, func(m *limited) {
+		conn := m.client("clients")
+		defer conn.Close()
+		stream, err := stub.NewMaintenanceClient(conn).Snapshot(m.t.Context(), &pb.SnapshotRequest{})
+		require.NoError(m.t, err)
+
+		time.Sleep(3 * time.Minute)
+		for err == nil {
+			_, err = stream.Recv()
+		}
+		require.ErrorIs(m.t, err, io.EOF)
 	})
 }

@@ -133,5 +133,6 @@ var knownErrors = []struct {
 	{rpctypes.ErrMemberNotFound, "list the members: etcdctl member list"},
 	{rpctypes.ErrMemberLearnerNotReady, "the learner has not caught up with the leader yet: wait, and try again"},
 	{rpctypes.ErrRequestTooLarge, "the request exceeds the server's --max-request-bytes; store large values elsewhere"},
-	{rpctypes.ErrPermissionDenied, "root can grant it: etcdctl role grant-permission ROLE readwrite KEY"},
+	{rpctypes.ErrPermissionDenied, "for keys, root can grant the permission that is missing: etcdctl role " +
+		"grant-permission ROLE read|write|readwrite KEY; administration and maintenance need the root role"},
 }

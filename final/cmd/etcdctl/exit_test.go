@@ -42,7 +42,7 @@ func TestHintsAreSeparateFromTheErrorText(t *testing.T) {
 		{"the connection broke", status.Error(codes.Unavailable, "error reading from server: EOF"),
 			"rpc error: code = Unavailable desc = error reading from server: EOF", []string{lookFirst}},
 		{"the server refuses", rpctypes.ErrPermissionDenied, "etcdserver: permission denied",
-			[]string{"grant-permission"}},
+			[]string{"read|write|readwrite KEY; administration and maintenance need the root role"}},
 		{"a known error is wrapped", fmt.Errorf("put: %w", rpctypes.ErrNoSpace),
 			"put: etcdserver: mvcc: database space exceeded", []string{"free space"}},
 		{"nothing to add", rpctypes.ErrCompacted, "etcdserver: mvcc: required revision has been compacted", nil},

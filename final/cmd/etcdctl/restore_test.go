@@ -129,6 +129,7 @@ func TestARestoreThatForgetsTheLogDirectoryIsNoticed(t *testing.T) {
 	for range 2 {
 		_, err = startWithLogIn(t, dir, walDir)
 		require.ErrorContains(t, err, "there is a log in "+restoredLog)
+		require.ErrorContains(t, err, "move that log", "a copy would leave the log where it is, and the error too")
 		require.ErrorContains(t, err, "--wal-dir NEW")
 		require.NoError(t, os.RemoveAll(walDir))
 	}
