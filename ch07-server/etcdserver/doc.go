@@ -66,6 +66,7 @@
 //	advanceElection       1, short-lived    shortens the first election timeout
 //	joinRaft              1, short-lived    checks the data, and publishes this member's client URLs
 //	warnUntilReady        1, short-lived    logs what the member is waiting for
+//	warnOfOtherCluster    1, short-lived    warns if --initial-cluster describes another cluster
 //	stopOnPeerError       1                 stops the member if its peers say that it was removed
 //	duties.run            4 to 7            queries peers and proposes; others revoke leases
 //	snapshots.save        at most 1         writes one .snap file and its record in the WAL

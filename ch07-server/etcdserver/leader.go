@@ -26,6 +26,7 @@ import (
 //	expireV2Keys         writes the current time to the log, which makes v2 keys expire
 //	raiseClusterVersion  raises the cluster version after an upgrade
 //	transferLeadership   transfers leadership to another member
+//	resignIfStalled      starts such a transfer if the apply queue stays full
 //	package compactor    discards old revisions
 //	package corruption   compares the members' data
 //

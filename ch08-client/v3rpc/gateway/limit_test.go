@@ -357,3 +357,19 @@ func TestASlowClientGetsItsWholeSnapshot(t *testing.T) {
 		require.ErrorIs(m.t, err, io.EOF)
 	})
 }
+
+// The flow control windows are fixed, so the server sends neither pings nor window updates while 200 kB arrive.
+func TestTheServerIsSilentDuringAnUpload(t *testing.T) {
+	withLimits(t, 2, func(m *limited) {
+		conn := m.dial(calls(1, "KV/Put", 1, &pb.PutRequest{Key: []byte("k"), Value: make([]byte, 200_000)}))
+		require.NoError(m.t, conn.SetReadDeadline(time.Now().Add(time.Second)))
+
+		frames := http2.NewFramer(nil, conn)
+		received := map[http2.FrameType]int{}
+		for frame, err := frames.ReadFrame(); err == nil; frame, err = frames.ReadFrame() {
+			received[frame.Header().Type]++
+		}
+		handshake := map[http2.FrameType]int{http2.FrameSettings: 2, http2.FrameWindowUpdate: 1}
+		require.Equal(m.t, handshake, received)
+	})
+}
