@@ -16,6 +16,7 @@ import (
 	"insideetcd/ch03-etcdraft/raftpb"
 	"insideetcd/ch05-wal-snap/durable"
 	"insideetcd/ch05-wal-snap/fileutil"
+	"insideetcd/ch05-wal-snap/snap"
 	"insideetcd/ch05-wal-snap/wal"
 	"insideetcd/ch06-storage/backend"
 	"insideetcd/ch07-server/api/peerhttp"
@@ -59,8 +60,8 @@ type bootstrapped struct {
 // holds (book §7.3.1). The server does nothing until Start is called.
 //
 // NewServer returns a descriptive error if the directory is damaged, is in use, or contains data
-// that this build does not support. It leaves such a directory unchanged, apart from removing
-// incomplete files left behind by a crash.
+// that this build does not support. It leaves the log and the snapshots in such a directory unchanged,
+// apart from cleaning up after a crash and, as in etcd, renaming a damaged snapshot file.
 func NewServer(cfg ServerConfig) (*EtcdServer, error) {
 	cfg = cfg.withDefaults()
 	if err := cfg.validate(); err != nil {
@@ -336,7 +337,9 @@ func (b *bootstrapped) recoverSnapshotBackend(cfg *ServerConfig, sn raftpb.Snaps
 	if err := b.be.Close(); err != nil {
 		return err
 	}
-	if _, err := b.log.RecoverDB(sn, index, backendName); err != nil {
+	// If no database was received, the old one stays, and loadLog refuses it.
+	_, err := b.log.RecoverDB(sn, index, backendName)
+	if err != nil && !errors.Is(err, snap.ErrNoDBSnapshot) {
 		return err
 	}
 

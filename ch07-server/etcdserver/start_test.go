@@ -47,7 +47,7 @@ func TestADatabaseOlderThanItsSnapshotIsRefused(t *testing.T) {
 			for range 2 { // the first start creates an empty database, which must not satisfy the second
 				_, err = NewServer(cfg)
 				require.ErrorContains(t, err, cfg.DataDir)
-				require.Regexp(t, `index [05], .* snapshot at 11; replace this member`, err)
+				require.Regexp(t, `index [05], .* snapshot at 11; replace this member, or rebuild the cluster$`, err)
 			}
 		})
 	}
