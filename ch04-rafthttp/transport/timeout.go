@@ -2,7 +2,6 @@ package transport
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"net"
 	"net/http"
@@ -130,13 +129,9 @@ const (
 // NewTransport returns a round tripper that supports all the URL schemes that ParsePeerURL accepts. Like
 // etcd's peer protocol, it uses only HTTP/1.1.
 func NewTransport(c Client) (*http.Transport, error) {
-	var tlsConfig *tls.Config
-	if !c.TLS.Empty() || c.TLS.InsecureSkipVerify {
-		var err error
-		tlsConfig, err = c.TLS.ClientConfig()
-		if err != nil {
-			return nil, err
-		}
+	tlsConfig, err := c.TLS.ClientConfig()
+	if err != nil {
+		return nil, err
 	}
 
 	dial, proxy := c.Dial, http.ProxyFromEnvironment

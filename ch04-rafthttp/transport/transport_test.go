@@ -412,3 +412,11 @@ func TestListenOnASocketFile(t *testing.T) {
 	_, err = Listen("ftp", "127.0.0.1:0")
 	require.ErrorContains(t, err, "scheme")
 }
+
+// A client may have TLS settings although it has neither a certificate nor a CA.
+func TestATransportUsesTLSSettingsWithoutFiles(t *testing.T) {
+	rt, err := NewTransport(Client{TLS: TLSInfo{MaxVersion: tls.VersionTLS12}})
+	require.NoError(t, err)
+	require.NotNil(t, rt.TLSClientConfig)
+	require.EqualValues(t, tls.VersionTLS12, rt.TLSClientConfig.MaxVersion)
+}

@@ -107,6 +107,8 @@ func TestValidateNamesTheMistake(t *testing.T) {
 		}, "--peer-auto-tls cannot be used with"},
 		{"a CA for self-signed peers, on http", func(c *Config) { c.PeerAutoTLS, c.PeerTLSInfo.TrustedCAFile = true, "a" },
 			"--peer-auto-tls cannot be used with"},
+		{"a name for self-signed peers", func(c *Config) { c.PeerAutoTLS, c.PeerTLSInfo.AllowedCN = true, "a" },
+			"--peer-auto-tls cannot be used with"},
 		{"cipher suite", func(c *Config) { c.CipherSuites = []string{"ROT13"} },
 			`--cipher-suites: unexpected TLS cipher suite "ROT13"`},
 		{"a validity of zero years", func(c *Config) { c.SelfSignedCertValidity, c.PeerAutoTLS = 0, true },

@@ -57,9 +57,10 @@ func (c *Config) checkTLS() error {
 
 	// A member with a self-signed certificate verifies no peer that it dials, and no peer could verify it.
 	peer := c.PeerTLSInfo
-	if c.PeerAutoTLS && peer.CertFile == "" && (peer.ClientCertAuth || peer.TrustedCAFile != "") {
-		return errors.New("--peer-auto-tls cannot be used with --peer-client-cert-auth or --peer-trusted-ca-file, " +
-			"because no CA has signed its certificate: remove those flags, or give --peer-cert-file and --peer-key-file")
+	if c.PeerAutoTLS && peer.CertFile == "" && peer.RequiresClientCert() {
+		return errors.New("--peer-auto-tls cannot be used with --peer-client-cert-auth, --peer-trusted-ca-file or another " +
+			"check of certificates, because no CA signs its certificate: " +
+			"remove those flags, or give --peer-cert-file and --peer-key-file")
 	}
 
 	if err := checkEffect(c.ClientTLSInfo, c.urlsForClients(), "client", "--"); err != nil {
@@ -147,8 +148,9 @@ func (c *Config) prepareTLS() (err error) {
 
 // prepared returns a copy of info with the configured cipher suites and TLS versions filled in. If auto is
 // set and info has no certificate, a self-signed certificate is generated in dir, which is relative to the
-// data directory. That happens even if no listen URL uses TLS, because a member also dials with its peer
-// settings. If a listen URL does use TLS, prepared checks that the files named in info can be loaded.
+// data directory. As in etcd, that happens even if no listen URL uses TLS. It matters for peers, because a
+// member also dials them with these settings. If a listen URL does use TLS, prepared checks that the files
+// named in info can be loaded.
 func (c *Config) prepared(info transport.TLSInfo, auto bool, listen []url.URL, dir string) (transport.TLSInfo, error) {
 	if auto && info.CertFile != "" {
 		c.logger().Warn("a certificate was provided, so no self-signed one is created", "cert-file", info.CertFile)
