@@ -232,10 +232,12 @@ func (d *duties) revokeExpired(ctx context.Context, id lease.ID) {
 	// Read the term first, so that revokeInTerm fails if the term changes during the confirmation.
 	term := d.server.Term()
 
-	if d.server.awaitLease(ctx, id) != nil {
-		return // the lessor will report the lease again
-	}
 	expired, err := d.lessor.ConfirmExpired(ctx, id)
+	if err == nil && expired {
+		// A client may have revoked the lease and granted it again, in entries that are not applied yet.
+		err = d.server.applied.wait(ctx, d.server.indexForLease(id))
+		expired = d.lessor.IsExpired(id)
+	}
 	if err == nil && !expired {
 		return
 	}

@@ -67,7 +67,7 @@ func (s *EtcdServer) RenewHere(ctx context.Context, id lease.ID) (ttl int64, err
 	if s.Leader() != s.id {
 		return -1, lease.ErrNotPrimary
 	}
-	if err := s.awaitLease(ctx, id); err != nil {
+	if err := s.catchUpTo(ctx, s.indexForLease(id)); err != nil {
 		return -1, err
 	}
 	if s.machine.Lessor().IsExpired(id) { // Renew will block until the lease has been revoked
@@ -77,19 +77,21 @@ func (s *EtcdServer) RenewHere(ctx context.Context, id lease.ID) (ttl int64, err
 	return s.machine.Lessor().Renew(ctx, id)
 }
 
-// awaitLease implements the rule for renewals and expiries: a leader renews or expires a lease without
-// waiting for its apply loop, unless an entry that grants or revokes that lease has not been applied yet.
+// indexForLease returns the index that this leader has to apply before it renews or expires a lease. The
+// rule is that it does not wait for its apply loop, unless an entry that grants or revokes that lease has not
+// been applied yet.
 //
 // A follower may already have applied such an entry and responded to the client. Without the wait, the
 // leader could renew a revoked lease (regression L2), report a new lease as unknown, or revoke a lease that
 // has been granted again. Other entries must not cause a wait, because a leader with a slow disk is always
 // behind its followers.
 //
-// The entries of earlier terms are safe even if they were never recorded. The lessor neither renews nor
-// expires leases, nor reports one as unknown, before they have all been applied (see duties.beginTerm).
-func (s *EtcdServer) awaitLease(ctx context.Context, id lease.ID) error {
-	// A recorded entry that is not committed yet may be overwritten, so do not wait for it.
-	return s.catchUpTo(ctx, min(s.r.leaseChanges.lastIndex(id), s.knownCommitIndex()))
+// The entries of earlier terms need not be recorded. The lessor becomes the primary only after they have
+// all been applied (see duties.beginTerm). Until then, it expires nothing and refuses every renewal.
+func (s *EtcdServer) indexForLease(id lease.ID) uint64 {
+	// An entry beyond the commit index may be overwritten, so its index may never be reached. The commit
+	// index then takes its place, and covers any earlier entry for the lease.
+	return min(s.r.leaseChanges.lastIndex(id), s.knownCommitIndex())
 }
 
 // leaseChanges remembers the entries that grant or revoke a lease, until they have been applied. It is safe
@@ -112,7 +114,8 @@ func (c *leaseChanges) lastIndex(id lease.ID) uint64 {
 	return c.last[id]
 }
 
-// record adds those of the entries that grant or revoke a lease, and forgets the ones up to the applied index.
+// record remembers every entry that grants or revokes a lease. It then forgets the entries that have been
+// applied, whether they were recorded now or earlier.
 func (c *leaseChanges) record(entries []raftpb.Entry, applied uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -174,6 +177,11 @@ func (s *EtcdServer) TimeToLiveHere(ctx context.Context,
 	}
 	if err := s.waitCommitted(ctx); err != nil {
 		return nil, err
+	}
+
+	// A new leader knows all the leases only after it has applied an entry of its own term.
+	if s.AppliedTerm() != s.Term() {
+		return nil, lease.ErrNotPrimary
 	}
 
 	l := s.machine.Lessor().Lookup(lease.ID(r.ID))

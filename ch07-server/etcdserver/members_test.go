@@ -396,12 +396,15 @@ func isRemovedInBuckets(s *EtcdServer, id string) (removed bool) {
 func TestRegression_L1_NothingIsRevokedWithoutAQuorum(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c *testCluster, members []*EtcdServer) {
 		leader, followers := leaderOf(members)
-		grant(t, leader, 7, 60)
+		grant(t, leader, 7, 5)
+		time.Sleep(5*time.Second - time.Millisecond)
 		require.ErrorIs(t, followers[0].duties.ConfirmLeadership(t.Context()), lease.ErrNotPrimary,
 			"L1: a follower confirms nothing")
 		before, err := leader.r.raftStorage.LastIndex()
 		require.NoError(t, err)
 		c.cut(leader)
+		time.Sleep(2 * time.Millisecond)
+		require.True(t, leader.machine.Lessor().IsExpired(7))
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second) // a proposal would wait for the next leader
 		defer cancel()
 		leader.duties.revokeExpired(ctx, 7)

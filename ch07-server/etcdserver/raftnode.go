@@ -105,7 +105,7 @@ type raftNode struct {
 	readStateC chan raft.ReadState
 
 	confirmations *waiters     // the calls of duties.ConfirmLeadership, which bypass the read loop
-	leaseChanges  leaseChanges // see EtcdServer.awaitLease
+	leaseChanges  leaseChanges // see EtcdServer.indexForLease
 
 	// confChanging holds a token from the moment a committed configuration change is passed to the
 	// apply loop until Advance has been called. See awaitChange.
@@ -361,7 +361,7 @@ func (r *raftNode) apply(committed []raftpb.Entry) {
 //
 // A follower may apply the entries up to that index and acknowledge them to a client, even if this
 // member is still writing them. The leader therefore applies them too before it serves a lease request
-// that they may affect, or proposes a configuration change (see awaitLease and awaitChange).
+// that they may affect, or proposes a configuration change (see indexForLease and awaitChange).
 func (r *raftNode) send(messages []raftpb.Message) {
 	if len(messages) == 0 {
 		return

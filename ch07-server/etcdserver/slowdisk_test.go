@@ -302,16 +302,35 @@ func TestLeasesExpireWhileTheLeadersDatabaseIsStalled(t *testing.T) {
 	})
 }
 
-// Lease 7 expires on the stalled leader, but a client has meanwhile revoked it and granted it again.
+// Lease 7 expires on the stalled leader. While that leader is confirming its leadership, a client revokes the lease
+// and grants it again. The new lease must survive, and the leader must not accumulate waiters meanwhile.
 func TestAStalledLeaderDoesNotRevokeALeaseThatWasGrantedAgain(t *testing.T) {
-	withStalledLeader(t, func(t *testing.T, _, follower *EtcdServer) {
+	withStalledLeader(t, func(t *testing.T, leader, follower *EtcdServer) {
+		grantedAgain := make(chan struct{})
+		leader.machine.Lessor().SetLeadership(lateConfirmation{leader.duties, grantedAgain})
+		time.Sleep(6 * time.Second)
 		_, err := follower.LeaseRevoke(t.Context(), &pb.LeaseRevokeRequest{ID: 7})
 		require.NoError(t, err)
 		grant(t, follower, 7, 600)
+		close(grantedAgain)
 
-		time.Sleep(20 * time.Second)
+		time.Sleep(time.Minute)
 		require.NotNil(t, follower.machine.Lessor().Lookup(7))
+		leader.applied.mu.Lock()
+		defer leader.applied.mu.Unlock()
+		require.Len(t, leader.applied.waiting, 1)
 	})
+}
+
+// A lateConfirmation confirms the leadership only after the channel has been closed.
+type lateConfirmation struct {
+	lease.Leadership
+	after <-chan struct{}
+}
+
+func (c lateConfirmation) ConfirmLeadership(ctx context.Context) error {
+	<-c.after
+	return c.Leadership.ConfirmLeadership(ctx)
 }
 
 // withStalledLeader grants the leases 7 and 8 with a TTL of five seconds, and then stalls the leader's apply loop
@@ -336,6 +355,32 @@ func TestANewLeaderKnowsTheLeasesOfEarlierTerms(t *testing.T) {
 		time.AfterFunc(time.Second, release)
 		_, err := c.other.LeaseRenew(t.Context(), 7)
 		require.NoError(t, err)
+	})
+}
+
+// The leader fails right after it has granted a lease. Its successor has the entry, but does not know that it is
+// committed until the first entry of its own term is. It must not report the lease as unknown in between.
+func TestANewLeaderKnowsALeaseThatItHasNotSeenCommitted(t *testing.T) {
+	inCluster(t, 0, func(t *testing.T, c *testCluster, members []*EtcdServer) {
+		c.network.RoundTrip = 50 * time.Millisecond
+		for i := range 3 {
+			members = append(members, c.start(withoutSnapshots(c.memberConfig(i, 3))))
+		}
+		time.Sleep(10 * time.Second)
+		old, others := leaderOf(members)
+		grant(t, old, 7, 600)
+		c.cut(old)
+
+		for range 1000 {
+			time.Sleep(10 * time.Millisecond)
+			for _, s := range others {
+				_, err := s.TimeToLiveHere(t.Context(), &pb.LeaseTimeToLiveRequest{ID: 7})
+				require.NotErrorIs(t, err, ErrLeaseNotFound)
+				_, err = s.RenewHere(t.Context(), 7)
+				require.NotErrorIs(t, err, ErrLeaseNotFound)
+			}
+		}
+		require.EqualValues(t, 600, timeToLive(t, others[0], 7).GrantedTTL)
 	})
 }
 
