@@ -29,7 +29,7 @@ const (
 //  2. The outbox holds at most limit bytes, with two exceptions. An empty outbox accepts a response of
 //     any size, because the events of a transaction cannot be split. And a response with the same events
 //     as the newest one is always accepted, and shares their list. No watcher gets the same events twice,
-//     so that adds at most responseBytes per watcher.
+//     so this exception adds at most responseBytes per watcher.
 //  3. If a response has been refused, or a watcher's final response is waiting, the next call to
 //     [outbox.take] reports needsFollowUp.
 //  4. If responses are waiting and the outbox is not locked, the ready channel has been signaled.

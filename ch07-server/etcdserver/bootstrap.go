@@ -61,7 +61,8 @@ type bootstrapped struct {
 //
 // NewServer returns a descriptive error if the directory is damaged, is in use, or contains data
 // that this build does not support. It leaves the log and the snapshots in such a directory unchanged,
-// apart from cleaning up after a crash and, as in etcd, renaming a damaged snapshot file.
+// except that it may have cleaned up after a crash, renamed a damaged snapshot file, or carried out
+// ForceNewCluster.
 func NewServer(cfg ServerConfig) (*EtcdServer, error) {
 	cfg = cfg.withDefaults()
 	if err := cfg.validate(); err != nil {

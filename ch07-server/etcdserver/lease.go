@@ -89,8 +89,8 @@ func (s *EtcdServer) RenewHere(ctx context.Context, id lease.ID) (ttl int64, err
 // The entries of earlier terms need not be recorded. The lessor becomes the primary only after they have
 // all been applied (see duties.beginTerm). Until then, it expires nothing and refuses every renewal.
 func (s *EtcdServer) indexForLease(id lease.ID) uint64 {
-	// An entry beyond the commit index may be overwritten, so its index may never be reached. The commit
-	// index then takes its place, and covers any earlier entry for the lease.
+	// An entry beyond the commit index may be overwritten, so its index may never be reached. Wait for the
+	// commit index instead, which includes every committed entry for the lease.
 	return min(s.r.leaseChanges.lastIndex(id), s.knownCommitIndex())
 }
 
