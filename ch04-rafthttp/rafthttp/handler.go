@@ -34,12 +34,24 @@ func Server(lg *slog.Logger, h http.Handler) *http.Server {
 		lg = slog.Default()
 	}
 	return &http.Server{
-		Handler:           h,
+		Handler:           closeIfCanceled(h),
 		ReadHeaderTimeout: headerTimeout,
 		ReadTimeout:       requestTimeout,
 		IdleTimeout:       requestTimeout, // in practice, Listener's shorter read timeout applies first
 		MaxHeaderBytes:    headerBytes,
 		ErrorLog:          slog.NewLogLogger(lg.Handler(), slog.LevelDebug),
+	}
+}
+
+// closeIfCanceled wraps h so that a connection is closed after a request whose context was canceled from
+// the start. Once a request has outlasted ConnReadTimeout, net/http cancels the context of every later
+// request on its connection. A peer that keeps retrying there would otherwise never succeed.
+func closeIfCanceled(h http.Handler) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		if r.Context().Err() != nil {
+			w.Header().Set("Connection", "close")
+		}
+		h.ServeHTTP(w, r)
 	}
 }
 

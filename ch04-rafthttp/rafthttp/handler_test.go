@@ -297,3 +297,35 @@ func TestASlowSenderIsDisconnected(t *testing.T) {
 		})
 	}
 }
+
+// A request outlasts the read timeout, which cancels the context of its connection. The peer's next request may
+// fail because of that, but its retry has to get a new connection.
+func TestASlowRequestDoesNotSpoilItsConnectionPermanently(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := memnet.New()
+		l, err := n.Host("a").Listen("a:2380")
+		require.NoError(t, err)
+		server := Server(nil, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.Path == "/slow" {
+				time.Sleep(ConnReadTimeout + time.Second)
+			}
+			if r.Context().Err() != nil {
+				w.WriteHeader(http.StatusRequestTimeout)
+			}
+		}))
+		go func() { _ = server.Serve(Listener(l)) }()
+		defer server.Close()
+
+		client := &http.Client{Transport: &http.Transport{DialContext: n.Host("b").DialContext}}
+		status := func(path string) int {
+			resp, err := client.Post("http://a:2380"+path, "", nil)
+			require.NoError(t, err)
+			require.NoError(t, resp.Body.Close())
+			synctest.Wait()
+			return resp.StatusCode
+		}
+		status("/slow")
+		status("/")
+		require.Equal(t, http.StatusOK, status("/"))
+	})
+}

@@ -148,9 +148,9 @@ func (c *Config) prepareTLS() (err error) {
 
 // prepared returns a copy of info with the configured cipher suites and TLS versions filled in. If auto is
 // set and info has no certificate, a self-signed certificate is generated in dir, which is relative to the
-// data directory. As in etcd, that happens even if no listen URL uses TLS, because a member that
-// listens on http may have to dial a peer that listens on https. If a listen URL does use TLS, prepared
-// checks that the files named in info can be loaded.
+// data directory. As in etcd, that happens even if no listen URL uses TLS. The peer settings need
+// this, because a member that listens on http may have to dial one that listens on https. If a listen URL
+// does use TLS, prepared checks that the files named in info can be loaded.
 func (c *Config) prepared(info transport.TLSInfo, auto bool, listen []url.URL, dir string) (transport.TLSInfo, error) {
 	if auto && info.CertFile != "" {
 		c.logger().Warn("a certificate was provided, so no self-signed one is created", "cert-file", info.CertFile)
