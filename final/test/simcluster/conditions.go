@@ -83,6 +83,11 @@ func Choose(seed uint64) Conditions {
 // is listed several times to come up often enough.
 func (c *Conditions) addPartialFaults(r *rand.Rand, hasCheckpoints bool) {
 	c.HasUndialableFounder = r.IntN(5) == 0
+	if c.HasUndialableFounder {
+		// A dropped dial takes 1.5 s to time out, even after the fault has ended. Until the next dial, the founder
+		// has only its pipeline, which drops a burst of proposals, as in etcd.
+		c.Storm.Settle = 3 * time.Second
+	}
 
 	var partial []storm.Fault
 	switch choice := r.IntN(5); {
@@ -90,6 +95,7 @@ func (c *Conditions) addPartialFaults(r *rand.Rand, hasCheckpoints bool) {
 		partial = append(partial, storm.UndialableJoiner)
 	case choice < 3 && !hasCheckpoints: // as in etcd, a renewal that clears a checkpoint waits for the disk
 		partial = append(partial, storm.SlowLeader)
+		c.Storm.SeparatesSessions = c.MessageBytes > 0 // the leader then applies only about one entry per sync
 	}
 	c.Storm.Faults = append(c.Storm.Faults, slices.Repeat(partial, 1+2*len(c.Storm.Faults))...)
 }

@@ -70,9 +70,25 @@ func (s *storm) connect(ctx context.Context) (err error) {
 		}
 	}
 
+	err = s.awaitMembers(ctx)
+	if err == nil && s.Settle > 0 {
+		sleep(ctx, s.Settle)
+		err = s.awaitMembers(ctx)
+	}
+	if err != nil {
+		return fmt.Errorf("waiting for all members to serve: %w", err)
+	}
+	if !s.Auth {
+		return nil
+	}
+	return s.enableAuth(ctx)
+}
+
+// awaitMembers waits until all members serve requests, and records their term. It fails if the cluster is not empty.
+func (s *storm) awaitMembers(ctx context.Context) error {
 	limited, cancel := s.withLimit(ctx, s.limit)
 	defer cancel()
-	err = eventually(limited, time.Hour, func(ctx context.Context) error {
+	return eventually(limited, time.Hour, func(ctx context.Context) error {
 		r, err := s.roaming.Get(ctx, "calm")
 		if err != nil {
 			return err
@@ -88,13 +104,6 @@ func (s *storm) connect(ctx context.Context) (err error) {
 		s.settledTerm.Store(r.Header.RaftTerm)
 		return nil
 	})
-	if err != nil {
-		return fmt.Errorf("waiting for all members to serve: %w", err)
-	}
-	if !s.Auth {
-		return nil
-	}
-	return s.enableAuth(ctx)
 }
 
 // newClient returns a client with the credentials in cfg, whose calls are recorded in the history under the

@@ -53,6 +53,12 @@ type Config struct {
 	// fault. The rules latency, majority and renewal are then not checked.
 	ShedsLoad bool
 
+	// SeparatesSessions keeps the sessions of the lock clients off the stream that renews the kept leases.
+	SeparatesSessions bool
+
+	// Settle is how long the members get to connect to each other after they have begun to serve.
+	Settle time.Duration
+
 	// Log, if not nil, receives a line whenever a fault or a phase of a round begins or ends.
 	Log *slog.Logger
 
