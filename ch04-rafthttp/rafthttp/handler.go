@@ -44,8 +44,9 @@ func Server(lg *slog.Logger, h http.Handler) *http.Server {
 }
 
 // closeIfCanceled wraps h so that a connection is closed after a request whose context was canceled from
-// the start. Once a request has outlasted ConnReadTimeout, net/http cancels the context of every later
-// request on its connection. A peer that keeps retrying there would otherwise never succeed.
+// the start. While a handler runs, net/http reads from the connection in order to notice a disconnect. If
+// that read reaches ConnReadTimeout, net/http cancels the request and every later one on the connection,
+// so a peer that kept retrying there would never succeed.
 func closeIfCanceled(h http.Handler) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if r.Context().Err() != nil {

@@ -95,7 +95,7 @@ func (c *Conditions) addPartialFaults(r *rand.Rand, hasCheckpoints bool) {
 		partial = append(partial, storm.UndialableJoiner)
 	case choice < 3 && !hasCheckpoints: // as in etcd, a renewal that clears a checkpoint waits for the disk
 		partial = append(partial, storm.SlowLeader)
-		c.Storm.SeparatesSessions = c.MessageBytes > 0 // the leader then applies only about one entry per sync
+		c.Storm.SeparatesSessions = c.MessageBytes > 0 // see "The storm also avoids" in doc.go
 	}
 	c.Storm.Faults = append(c.Storm.Faults, slices.Repeat(partial, 1+2*len(c.Storm.Faults))...)
 }

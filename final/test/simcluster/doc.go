@@ -60,7 +60,8 @@
 //   - A defragmentation takes almost no virtual time, so hardly any write happens during one. The tests of package
 //     backend cover that.
 //   - gRPC never moves a stream to another connection on its own, because that would stop the virtual clock.
-//   - A storm begins once all members serve requests, and after an undialable founder can be dialed again.
+//   - A storm begins once all members serve requests. With an undialable founder it waits another 3 seconds, so the
+//     clients never meet a founder that has no streams yet.
 //   - Only the faults that package storm lists come with a promise that renewed leases survive.
 //   - A compaction may cancel a resumed watch that has only had progress notifications since that revision. Unlike
 //     etcd's client, ours does not trust the reply to RequestProgress (PROGRESS-RESUME in final/DIFFERS.md).
@@ -75,8 +76,9 @@
 //   - A stream renews one lease at a time. A renewal may have to be forwarded, and with checkpoints it also waits
 //     for a commit of its own. A seed has only as many leases as that allows, and with checkpoints it does not
 //     promise that they survive a leader whose disk is slow.
-//   - The first renewal of a lease waits until the leader has applied its grant, and holds up its stream. If a slow
-//     leader falls seconds behind because its batches are tiny, new sessions therefore use another stream.
+//   - If the leader is seconds behind in applying entries, the first renewal of a new lease holds up its stream, and
+//     the other leases on that stream can expire. On etcd, this was tried with a stalled database. In a seed with a
+//     slow leader and tiny batches, the lock clients therefore always keep their sessions at their home member.
 //   - A renewal waits for the request timeout if it was forwarded to a leader that has fallen silent. A client also
 //     needs seconds to get away from a member that is cut off or silent. A lease with a shorter TTL may expire, as may
 //     any lease while the leader's database stalls.
