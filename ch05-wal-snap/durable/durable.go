@@ -64,8 +64,8 @@ type Log struct {
 	lg          *slog.Logger
 	wal         *wal.WAL // nil until Create or Load has succeeded
 	snapshotter *snap.Snapshotter
-	saving      atomic.Bool // whether a call to Save is in progress
-	required    uint64      // see RequiredIndex
+	saving      atomic.Bool      // whether a call to Save is in progress
+	named       []walpb.Snapshot // see ValidSnapshots
 
 	mu       chanlock.Mutex // guards the following fields
 	commit   uint64         // the last HardState.Commit that was saved

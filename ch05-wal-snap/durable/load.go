@@ -70,9 +70,7 @@ func (l *Log) LoadSnapshot() (raftpb.Snapshot, error) {
 	if err != nil {
 		return raftpb.Snapshot{}, l.unreadable(err)
 	}
-	for _, s := range named {
-		l.required = max(l.required, s.Index)
-	}
+	l.named = named
 
 	snapshot, err := l.snapshotter.LoadNewestAvailable(named)
 	if errors.Is(err, snap.ErrNoSnapshot) {
@@ -84,9 +82,9 @@ func (l *Log) LoadSnapshot() (raftpb.Snapshot, error) {
 	return *snapshot, nil
 }
 
-// RequiredIndex returns the index that a member's database must have reached. That is the index of the
-// newest valid snapshot that LoadSnapshot has found in the log, even if the snapshot's file is lost.
-func (l *Log) RequiredIndex() uint64 { return l.required }
+// ValidSnapshots returns the valid snapshots that LoadSnapshot has found in the log, including those
+// whose files are lost.
+func (l *Log) ValidSnapshots() []walpb.Snapshot { return l.named }
 
 // Load reads the entries that follow the snapshot returned by LoadSnapshot, and opens the log for
 // saving. It repairs a torn (partly written) last record if necessary. If Load fails, it leaves no

@@ -306,7 +306,8 @@ func (b *bootstrapped) restart(cfg *ServerConfig) error {
 
 // loadLog reads the newest snapshot and the log entries after it. If a crash interrupted the
 // installation of that snapshot's database, loadLog finishes the installation. It returns an error if
-// the database is older than a committed snapshot, or has applied entries that are missing from the log.
+// the database is older than a committed snapshot, or has applied entries that are missing from the log,
+// or if a snapshot is lost that the log cannot replace.
 func (b *bootstrapped) loadLog(cfg *ServerConfig) (found durable.Found, err error) {
 	sn, err := b.log.LoadSnapshot()
 	if err != nil {
@@ -315,15 +316,18 @@ func (b *bootstrapped) loadLog(cfg *ServerConfig) (found durable.Found, err erro
 	if err := b.recoverSnapshotBackend(cfg, sn); err != nil {
 		return found, err
 	}
-	if err := checkDatabaseIndex(b.be.ConsistentIndex(), b.log.RequiredIndex()); err != nil {
+	if err := checkDatabaseIndex(b.be.ConsistentIndex(), b.log.ValidSnapshots()); err != nil {
 		return found, err
 	}
 
 	found, err = b.log.Load(sn, b.be.ConsistentIndex())
-	if err == nil {
-		err = checkSupported(found, b.be)
+	if err != nil {
+		return found, err
 	}
-	return found, err
+	if err := found.CheckFallback(b.log.ValidSnapshots()); err != nil {
+		return found, err
+	}
+	return found, checkSupported(found, b.be)
 }
 
 // recoverSnapshotBackend finishes installing a snapshot after a crash. It is needed when the log

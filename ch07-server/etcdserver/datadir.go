@@ -206,25 +206,28 @@ func strangersTo(cluster *membership.RaftCluster, cfg *ServerConfig) (names []st
 // (The log cleans up its own incomplete files.)
 func isLeftover(name string) bool { return strings.HasPrefix(name, "db.tmp.") }
 
-// checkDatabaseIndex returns an error if the database is older than the snapshot at snapshotIndex.
+// checkDatabaseIndex returns an error if the database is older than one of the valid snapshots.
 //
 // Replaying the log would not be safe, even if the log still begins at entry 1. The database may have held
 // keys that were never in the log, such as those of a restored backup. And if the snapshot came from the
 // leader, the entries before it may never have been committed.
-func checkDatabaseIndex(consistentIndex, snapshotIndex uint64) error {
-	if consistentIndex >= snapshotIndex {
-		return nil
+func checkDatabaseIndex(consistentIndex uint64, valid []walpb.Snapshot) error {
+	for _, s := range slices.Backward(valid) {
+		if s.Index > consistentIndex {
+			return fmt.Errorf("the database only has the writes up to index %d, but the log records a snapshot at %d; "+
+				"replace this member, or rebuild the cluster", consistentIndex, s.Index)
+		}
 	}
-	return fmt.Errorf("the database only has the writes up to index %d, but the log records a snapshot at %d; "+
-		"replace this member, or rebuild the cluster", consistentIndex, snapshotIndex)
+	return nil
 }
 
-// adviseOnLog adds recovery advice to an error about a lost or damaged log, starting with the option
-// that loses the least data. One option is to restore from the database, unless its consistent index
-// shows that it is empty. Other errors are returned unchanged.
+// adviseOnLog adds recovery advice to an error about a lost or damaged log or snapshot, starting with
+// the option that loses the least data. Other errors are returned unchanged.
 func adviseOnLog(cfg *ServerConfig, consistentIndex uint64, err error) error {
 	var damage *wal.DamageError
-	if !errors.As(err, &damage) && !errors.Is(err, wal.ErrLostEntries) && !errors.Is(err, wal.ErrFileNotFound) {
+	isLost := errors.Is(err, wal.ErrLostEntries) || errors.Is(err, wal.ErrFileNotFound) ||
+		errors.Is(err, durable.ErrLostSnapshot)
+	if !errors.As(err, &damage) && !isLost {
 		return err
 	}
 
@@ -234,21 +237,25 @@ func adviseOnLog(cfg *ServerConfig, consistentIndex uint64, err error) error {
 		truncate = fmt.Sprintf("if the power has just failed, keep a copy of the damaged file, "+
 			"run 'truncate -s %d %s', and start again. Failing that, ", damage.Offset, damage.File)
 	}
-	walDir := ""
-	if cfg.DedicatedWALDir != "" {
-		walDir = " --wal-dir NEW_WAL"
-	}
-	restore := "its database is empty, so you need a backup"
-	if consistentIndex > 0 {
-		restore = fmt.Sprintf("its database holds everything but the last writes and the v2 keys, so run "+
-			"'etcdctl snapshot restore %s --skip-hash-check --data-dir NEW%s' with this member's --name and --initial-* flags. "+
-			"An older backup loses more", cfg.BackendPath(), walDir)
-	}
 	return fmt.Errorf("%w. Start the other members. If they have a majority, remove this one from the cluster, "+
 		"move its data directory and any --wal-dir aside, and add it again. "+
 		"If they cannot get one, or if this is the only member: %s%s. "+
 		"Another member may have a better copy, so first read 'Rebuild the cluster' in final/deploy/RUNBOOK.md",
-		err, truncate, restore)
+		err, truncate, restoreAdvice(cfg, cfg.BackendPath(), consistentIndex))
+}
+
+// restoreAdvice says how to restore from the database at path, which has applied the entries up to index.
+func restoreAdvice(cfg *ServerConfig, path string, index uint64) string {
+	if index == 0 {
+		return "its database is empty, so you need a backup"
+	}
+	walDir := ""
+	if cfg.DedicatedWALDir != "" {
+		walDir = " --wal-dir NEW_WAL"
+	}
+	return fmt.Sprintf("its database holds the v3 keys up to index %d, so run "+
+		"'etcdctl snapshot restore %s --skip-hash-check --data-dir NEW%s' with this member's --name and --initial-* flags. "+
+		"That loses any later writes and the v2 keys, but an older backup loses more", index, path, walDir)
 }
 
 // checkSupported returns an error if the log contains an entry that this build cannot execute.

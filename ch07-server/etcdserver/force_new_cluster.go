@@ -5,11 +5,13 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
+	"path/filepath"
 	"slices"
 
 	"insideetcd/ch01-intro/ids"
 	"insideetcd/ch03-etcdraft/raftpb"
 	"insideetcd/ch05-wal-snap/durable"
+	"insideetcd/ch05-wal-snap/snap"
 	"insideetcd/ch06-storage/v2store"
 	"insideetcd/ch07-server/membership"
 )
@@ -26,6 +28,10 @@ func (b *bootstrapped) forceNewCluster(cfg *ServerConfig, l *durable.Found) erro
 	// Everything in the database was committed, even if a crash kept the commit index from reaching
 	// the log.
 	commit := max(l.HardState.Commit, b.be.ConsistentIndex())
+	if err := b.checkNoPendingSnapshot(cfg, commit); err != nil {
+		return fmt.Errorf("--force-new-cluster: %w", err)
+	}
+
 	cluster, err := clusterAt(l.Snapshot)
 	if err != nil {
 		return err
@@ -61,6 +67,23 @@ func (b *bootstrapped) forceNewCluster(cfg *ServerConfig, l *durable.Found) erro
 	cfg.logger().Warn("this member is now the only member of its cluster",
 		"local-member-id", b.id.String(), "commit-index", l.HardState.Commit)
 	return nil
+}
+
+// checkNoPendingSnapshot returns an error if the log records a snapshot beyond the commit index, because
+// the member crashed while it saved one from the leader. The new cluster's writes would commit that index,
+// and the next restart would replace them with the old cluster's state.
+func (b *bootstrapped) checkNoPendingSnapshot(cfg *ServerConfig, commit uint64) error {
+	pending, err := b.log.LastRecordedIndex()
+	if err != nil || pending <= commit {
+		return err
+	}
+
+	restore := restoreAdvice(cfg, cfg.BackendPath(), b.be.ConsistentIndex())
+	if received := filepath.Join(cfg.SnapDir(), snap.DBFileName(pending)); isFile(received) {
+		restore = restoreAdvice(cfg, received, pending)
+	}
+	return fmt.Errorf("this member stopped while it was saving the leader's snapshot at index %d, "+
+		"so force another member. If there is none: %s", pending, restore)
 }
 
 // clusterAt returns the membership recorded in a snapshot.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"insideetcd/ch05-wal-snap/snap"
 	"insideetcd/ch08-client/clientv3"
 	"insideetcd/ch08-client/v3rpc/v3rpctest"
 	"insideetcd/final/embed"
@@ -148,4 +149,44 @@ func TestAFailedRestoreLeavesTheDirectoryAsItWas(t *testing.T) {
 		"--mark-compacted", "--bump-revision", "9223372036854775807")
 	require.DirExists(t, filepath.Join(dir, "lost+found"))
 	prints(t, exitSuccess, "snapshot", "restore", savedBy37(t), "--data-dir", dir)
+}
+
+// The restored keys are in no entry, so a member that fell back to its log would send a new member none of them.
+// Neither the member nor a backup of it may do so, and the advice must recover all the keys.
+func TestARestoredMemberDoesNotFallBackToItsLog(t *testing.T) {
+	for name, lose := range map[string]func(path string) error{
+		"deleted": os.Remove,
+		"damaged": func(path string) error { return os.Truncate(path, 10) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir := filepath.Join(t.TempDir(), "data")
+			prints(t, exitSuccess, "snapshot", "restore", savedBy37(t), "--data-dir", dir)
+			e, err := startIn(t, dir)
+			require.NoError(t, err)
+			e.Close()
+			file := snap.FileName(1, 1)
+			require.NoError(t, lose(filepath.Join(dir, "member", "snap", file)))
+
+			copied := filepath.Join(t.TempDir(), "copy")
+			said := outputOf(t, &os.Stderr, func() {
+				run([]string{"backup", "--with-v3", "--data-dir", dir, "--backup-dir", copied}, []string{"ETCDCTL_API=2"})
+			})
+			require.Contains(t, said, file)
+			require.NoDirExists(t, copied)
+
+			database := filepath.Join(dir, "member", "snap", "db")
+			for range 2 {
+				_, err = startIn(t, dir)
+				require.ErrorContains(t, err, file)
+				require.ErrorContains(t, err, "snapshot restore "+database+" --skip-hash-check")
+			}
+
+			fresh := filepath.Join(t.TempDir(), "fresh")
+			prints(t, exitSuccess, "snapshot", "restore", database, "--skip-hash-check", "--data-dir", fresh)
+			e, err = startIn(t, fresh)
+			require.NoError(t, err)
+			value := prints(t, exitSuccess, "--endpoints", e.Clients[0].Addr().String(), "--user", "root:secret", "get", "a")
+			require.Equal(t, "a\n2\n", value)
+		})
+	}
 }

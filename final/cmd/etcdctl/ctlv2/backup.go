@@ -17,6 +17,7 @@ import (
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch03-etcdraft/raftpb"
+	"insideetcd/ch05-wal-snap/durable"
 	"insideetcd/ch05-wal-snap/fileutil"
 	"insideetcd/ch05-wal-snap/snap"
 	"insideetcd/ch05-wal-snap/wal"
@@ -134,8 +135,13 @@ func (b *backup) read() error {
 	if err != nil {
 		return err
 	}
-	lastIndex := b.snapshot.Metadata.Index + uint64(len(b.entries))
-	return wal.CheckComplete(lastIndex, b.state.Commit, 0)
+
+	found := durable.Found{Snapshot: b.snapshot, Entries: b.entries}
+	if err := found.CheckFallback(named); err != nil {
+		return fmt.Errorf("%w; back up another member, or only the v3 keys: "+
+			"use 'etcdctl snapshot save' while the member runs, and otherwise copy its file snap/db", err)
+	}
+	return wal.CheckComplete(found.LastIndex(), b.state.Commit, 0)
 }
 
 func (b *backup) logSnapshot() walpb.Snapshot {
