@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"net/http"
 	"slices"
 	"time"
@@ -448,5 +449,9 @@ func (b *bootstrapped) raftConfig(cfg *ServerConfig) *raft.Config {
 		OnContradiction: func(c *raft.Contradiction) { b.contradicted <- c },
 		Logger:          raft.NewSlogLogger(cfg.logger()),
 		Hop:             cfg.Hop,
+
+		// Each Ready may wait for a sync. With a limit, a leader whose disk is slow would apply entries
+		// more slowly than its followers commit them, and would fall further and further behind.
+		MaxCommittedSizePerReady: math.MaxUint64,
 	}
 }

@@ -249,6 +249,52 @@ func TestRenewedLeasesSurviveASlowDisk(t *testing.T) {
 	}
 }
 
+// The followers commit large values much faster than the leader syncs, so the leader must apply all that it has saved
+// after each sync. Otherwise it falls further and further behind. The first renewal of a new lease waits until the
+// leader has applied its grant, and the other renewals on that stream would be held up until their leases expire.
+func TestASlowLeaderKeepsUpWithLargeValues(t *testing.T) {
+	const held, syncTime = 1, 200 * time.Millisecond
+	configure := func(cfg ServerConfig) ServerConfig {
+		cfg.UnsafeNoFsync = false
+		return withoutSnapshots(cfg)
+	}
+	inClusterOf(t, 3, configure, func(t *testing.T, _ *testCluster, members []*EtcdServer) {
+		leader, others := leaderOf(members)
+		grant(t, leader, held, 10)
+		slowSyncs(leader, syncTime)
+		defer slowSyncs(leader, 0)
+
+		// For a second, the followers are even slower, so the leader saves entries that are committed only later.
+		for _, s := range others {
+			slowSyncs(s, 450*time.Millisecond)
+			time.AfterFunc(time.Second, func() { slowSyncs(s, 0) })
+		}
+
+		ctx, stop := context.WithTimeout(t.Context(), 6*time.Second)
+		defer stop()
+		large := &pb.PutRequest{Key: []byte("k"), Value: make([]byte, 100_000)}
+		for range 24 {
+			go func() {
+				for ; ctx.Err() == nil; time.Sleep(100 * time.Millisecond) {
+					_, _ = others[0].Put(ctx, large)
+				}
+			}()
+		}
+
+		for session := int64(held + 1); ctx.Err() == nil; session++ {
+			grant(t, others[1], session, 10)
+			began := time.Now()
+			for _, id := range []lease.ID{lease.ID(session), held} {
+				_, err := others[1].LeaseRenew(t.Context(), id)
+				require.NoError(t, err)
+			}
+			require.Less(t, time.Since(began), 10*syncTime, "the stream was held up")
+			time.Sleep(syncTime)
+		}
+		require.Equal(t, leader.ID(), others[1].Leader(), "the slow member must have been the leader throughout")
+	})
+}
+
 // The followers have revoked a lease and responded to the client, before the leader has written that entry.
 // The leader must not renew that lease, although it renews others without waiting.
 func TestRegression_L2_ALeaderWithASlowDiskRenewsNoRevokedLease(t *testing.T) {

@@ -22,7 +22,7 @@ type Conditions struct {
 	// HasUndialableFounder is true if nobody can dial one of the members until it has heard from a leader.
 	HasUndialableFounder bool
 
-	// MessageBytes limits the entries that Raft sends or applies in one batch. If it is 0, etcd's limit applies.
+	// MessageBytes limits the entries that Raft sends in one message. If it is 0, etcd's limit applies.
 	MessageBytes uint64
 
 	// OutboxBytes limits the responses that wait in a watch stream. If it is 0, the server's own limit applies.
@@ -95,7 +95,6 @@ func (c *Conditions) addPartialFaults(r *rand.Rand, hasCheckpoints bool) {
 		partial = append(partial, storm.UndialableJoiner)
 	case choice < 3 && !hasCheckpoints: // as in etcd, a renewal that clears a checkpoint waits for the disk
 		partial = append(partial, storm.SlowLeader)
-		c.Storm.SeparatesSessions = c.MessageBytes > 0 // see "The storm also avoids" in doc.go
 	}
 	c.Storm.Faults = append(c.Storm.Faults, slices.Repeat(partial, 1+2*len(c.Storm.Faults))...)
 }

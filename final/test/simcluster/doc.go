@@ -76,9 +76,6 @@
 //   - A stream renews one lease at a time. A renewal may have to be forwarded, and with checkpoints it also waits
 //     for a commit of its own. A seed has only as many leases as that allows, and with checkpoints it does not
 //     promise that they survive a leader whose disk is slow.
-//   - If the leader is seconds behind in applying entries, the first renewal of a new lease holds up its stream, and
-//     the other leases on that stream can expire. On etcd, this was tried with a stalled database. In a seed with a
-//     slow leader and tiny batches, the lock clients therefore always keep their sessions at their home member.
 //   - A renewal waits for the request timeout if it was forwarded to a leader that has fallen silent. A client also
 //     needs seconds to get away from a member that is cut off or silent. A lease with a shorter TTL may expire, as may
 //     any lease while the leader's database stalls.

@@ -47,11 +47,7 @@ func acquire(ctx context.Context, session *concurrency.Session, name string, use
 // collection. Each write is a transaction that requires the lock key to exist, so a write that follows
 // such a stall must fail.
 func (c *client) lock(ctx context.Context) {
-	via := c.via()
-	if c.SeparatesSessions {
-		via = c.home.Client
-	}
-	session, err := newSession(ctx, via, c.LeaseTTL)
+	session, err := newSession(ctx, c.via(), c.LeaseTTL)
 	if err != nil {
 		sleep(ctx, retryDelay)
 		return

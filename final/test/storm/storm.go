@@ -53,10 +53,6 @@ type Config struct {
 	// fault. The rules latency, majority and renewal are then not checked.
 	ShedsLoad bool
 
-	// SeparatesSessions makes each lock client keep its session at its home member, and so off the stream that
-	// renews the kept leases. The sessions of the lockQueue are not affected.
-	SeparatesSessions bool
-
 	// Settle is how long the members get to connect to each other after they have begun to serve.
 	Settle time.Duration
 
