@@ -224,6 +224,9 @@ func (r *replay) place(e raftpb.Entry) error {
 // leader and must be dropped, but not yet. The member may have crashed after writing this record but
 // before writing the HardState that commits the snapshot, and then carried on with its old log. In
 // that case an entry record comes next. So for now, the entries are only marked as replaced.
+//
+// A snapshot never replaces a log that is already committed beyond it. The v2 backup of etcd 3.4
+// writes such a log, in which the snapshot's record comes after the entries that follow the snapshot.
 func (r *replay) snapshot(data []byte) error {
 	var s walpb.Snapshot
 	if err := s.Unmarshal(data); err != nil {
@@ -239,7 +242,7 @@ func (r *replay) snapshot(data []byte) error {
 			ErrSnapshotMismatch, s.Index, s.Term, r.start.Term)
 	}
 
-	r.replaced = r.baseTerm != s.Term
+	r.replaced = r.baseTerm != s.Term && r.state.Commit <= s.Index
 	r.found = true
 	return nil
 }

@@ -21,6 +21,8 @@ func TestEntriesReplacedByASnapshotDoNotReturn(t *testing.T) {
 		return ents
 	}
 
+	type skipTo uint64 // lets the next entry follow this index, which only 3.4's writer allows
+
 	// Each row saves its records in order, and then reads the log from the snapshot at index 5. That snapshot
 	// becomes valid with the HardState below, whose commit index is 5.
 	at5 := walpb.Snapshot{Index: 5, Term: 3}
@@ -50,6 +52,8 @@ func TestEntriesReplacedByASnapshotDoNotReturn(t *testing.T) {
 			[][]any{entries(1, 1, 8), {at5}, entries(2, 9, 9), {at5, covered}}, nil},
 		{"the snapshot is not valid yet: a reader that begins there anyway gets the log from there on",
 			[][]any{entries(1, 1, 8), {at5}}, nil},
+		{"3.4's backup records the snapshot after the committed entries that follow it",
+			[][]any{{skipTo(5)}, entries(3, 6, 8), {state(3, 0, 7), at5}}, []uint64{3, 3, 3}},
 		{"entries follow a leader's snapshot that the log names twice",
 			[][]any{entries(1, 1, 8), {at5, covered}, entries(3, 6, 7), {at5}}, []uint64{3, 3}},
 	} {
@@ -62,6 +66,8 @@ func TestEntriesReplacedByASnapshotDoNotReturn(t *testing.T) {
 						require.NoError(t, w.Save(raftpb.HardState{}, []raftpb.Entry{r}))
 					case raftpb.HardState:
 						require.NoError(t, w.Save(r, nil))
+					case skipTo:
+						w.enti = uint64(r)
 					case walpb.Snapshot:
 						require.NoError(t, w.SaveSnapshot(r))
 					}

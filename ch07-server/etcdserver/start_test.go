@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 
 	"github.com/stretchr/testify/require"
+	bolt "go.etcd.io/bbolt"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch01-intro/api/membershippb"
@@ -264,4 +265,37 @@ func TestTheAdviceAfterAPartlyWrittenSectorKeepsTheLog(t *testing.T) {
 
 	require.NoError(t, os.Truncate(file, offset))
 	require.Equal(t, "v", get(t, started(t, cfg), "k"))
+}
+
+// The v2 backup of etcd 3.4 has a database with only the bucket meta, which counts as empty. A database that has
+// any of the buckets of a running member, but not the bucket key, has lost its keys.
+func TestOnlyAnUnusedDatabaseMayLackItsKeys(t *testing.T) {
+	for kept, isEmpty := range map[string]bool{"meta": true, "meta members": false, "meta auth": false} {
+		cfg := quietConfig(t)
+		m := newManualServer(t, cfg)
+		m.commit(m.join())
+		m.commit(puts(t, 1)...)
+		m.Stop()
+
+		db, err := bolt.Open(cfg.BackendPath(), fileutil.PrivateFileMode, nil)
+		require.NoError(t, err)
+		require.NoError(t, db.Update(func(tx *bolt.Tx) error {
+			for _, name := range []string{"key", "members", "auth"} {
+				if !strings.Contains(kept, name) {
+					require.NoError(t, tx.DeleteBucket([]byte(name)))
+				}
+			}
+			return nil
+		}))
+		require.NoError(t, db.Close())
+
+		if isEmpty {
+			require.EqualValues(t, 1, started(t, cfg).KV().Rev())
+			continue
+		}
+		for range 2 {
+			_, err = NewServer(cfg)
+			require.ErrorContains(t, err, "not the bucket key", kept)
+		}
+	}
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync"
 	"time"
 
@@ -108,6 +109,7 @@ func Open(cfg Config, db backend.Backend, from *raftpb.Snapshot) (*Machine, erro
 		cfg.Now = time.Now
 	}
 
+	prepareUnused(db)
 	m := &Machine{lg: cmp.Or(cfg.Logger, slog.Default()), cfg: cfg, replacing: chanlock.NewMutex(), db: db}
 	var tree []byte
 	if from != nil {
@@ -122,6 +124,20 @@ func Open(cfg Config, db backend.Backend, from *raftpb.Snapshot) (*Machine, erro
 	m.quota = quota.New(m.lg, cfg.QuotaBytes, func() int64 { return m.Backend().Size() }, quota.StoredIn(m.kv))
 	m.newApplierV3()
 	return m, nil
+}
+
+// prepareUnused creates the buckets of the MVCC store if no member has used db yet. Otherwise that store
+// would take the database of etcd 3.4's v2 backup for damaged, because it has only the bucket meta.
+func prepareUnused(db backend.Backend) {
+	tx := db.BatchTx()
+	tx.Lock()
+	defer tx.Unlock()
+
+	signsOfUse := []backend.Bucket{backend.BucketKey, backend.BucketMembers, backend.BucketAuth}
+	if !slices.ContainsFunc(signsOfUse, tx.UnsafeHasBucket) {
+		tx.UnsafeCreateBucket(backend.BucketKey)
+		tx.UnsafeCreateBucket(backend.BucketMeta)
+	}
 }
 
 // Close commits the database and closes all stores, which must not be used afterward.

@@ -83,6 +83,9 @@ func TestV2BackupStartsANewCluster(t *testing.T) {
 	t.Parallel()
 	old := start(t, etcd, Options{Flags: []string{"--enable-v2", "--snapshot-count", "20"}})
 	url := "http://" + old.ClientAddr
+	require.Contains(t, ctl2(t, Debian, url, "set", "first", "key"), "exit status 0")
+	require.Contains(t, keysV2(t, startFromBackup(t, Debian, ours(t), old.Dir)), `"/first"`, "before the first snapshot")
+
 	for range 10 {
 		put(t, old, "v3", "key")
 		for _, side := range []Side{Debian, Ours} {
@@ -94,9 +97,11 @@ func TestV2BackupStartsANewCluster(t *testing.T) {
 	require.Equal(t, 20, strings.Count(keys, "job"))
 
 	for _, side := range []Side{Debian, Ours} {
-		require.Equal(t, keys, keysV2(t, startFromBackup(t, side, etcd, old.Dir)), "a backup by %s etcdctl while the member is running", side)
+		for _, binary := range []string{etcd, ours(t)} {
+			require.Equal(t, keys, keysV2(t, startFromBackup(t, side, binary, old.Dir)),
+				"%s, with a backup by %s etcdctl while the member is running", binary, side)
+		}
 	}
-	require.Equal(t, keys, keysV2(t, startFromBackup(t, Ours, ours(t), old.Dir)), "our etcd")
 	stop(t, old)
 	for _, binary := range []string{etcd, ours(t)} {
 		s := startFromBackup(t, Ours, binary, old.Dir, "--with-v3")

@@ -253,10 +253,6 @@ func (b *backup) writeDatabase() error {
 
 // initEmpty sets up a new database that has no keys and the given consistent index.
 func initEmpty(tx *bolt.Tx, consistentIndex uint64) error {
-	// The server considers a database without this bucket to be damaged.
-	if _, err := tx.CreateBucket(backend.BucketKey.Name()); err != nil {
-		return err
-	}
 	meta, err := tx.CreateBucket(backend.BucketMeta.Name())
 	if err != nil {
 		return err
