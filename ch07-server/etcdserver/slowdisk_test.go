@@ -273,13 +273,11 @@ func TestASlowLeaderKeepsUpWithLargeValues(t *testing.T) {
 		ctx, stop := context.WithTimeout(t.Context(), 6*time.Second)
 		defer stop()
 		large := &pb.PutRequest{Key: []byte("k"), Value: make([]byte, 100_000)}
-		for range 24 {
-			go func() {
-				for ; ctx.Err() == nil; time.Sleep(100 * time.Millisecond) {
-					_, _ = others[0].Put(ctx, large)
-				}
-			}()
-		}
+		go func() {
+			for ; ctx.Err() == nil; time.Sleep(7 * time.Millisecond) {
+				go func() { _, _ = others[0].Put(ctx, large) }()
+			}
+		}()
 
 		for session := int64(held + 1); ctx.Err() == nil; session++ {
 			grant(t, others[1], session, 10)
