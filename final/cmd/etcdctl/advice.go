@@ -133,6 +133,7 @@ var knownErrors = []struct {
 	{rpctypes.ErrMemberNotFound, "list the members: etcdctl member list"},
 	{rpctypes.ErrMemberLearnerNotReady, "the learner has not caught up with the leader yet: wait, and try again"},
 	{rpctypes.ErrRequestTooLarge, "the request exceeds the server's --max-request-bytes; store large values elsewhere"},
-	{rpctypes.ErrPermissionDenied, "for keys, root can grant the permission that is missing: etcdctl role " +
-		"grant-permission ROLE read|write|readwrite KEY; administration and maintenance need the root role"},
+	{rpctypes.ErrPermissionDenied, "for keys, root can run etcdctl role grant-permission ROLE readwrite KEY, " +
+		"with the request's --prefix, --from-key or range end (granting only read or write replaces the other); " +
+		"administration and maintenance need the root role"},
 }

@@ -42,7 +42,7 @@ func TestHintsAreSeparateFromTheErrorText(t *testing.T) {
 		{"the connection broke", status.Error(codes.Unavailable, "error reading from server: EOF"),
 			"rpc error: code = Unavailable desc = error reading from server: EOF", []string{lookFirst}},
 		{"the server refuses", rpctypes.ErrPermissionDenied, "etcdserver: permission denied",
-			[]string{"read|write|readwrite KEY; administration and maintenance need the root role"}},
+			[]string{"administration and maintenance need the root role"}},
 		{"a known error is wrapped", fmt.Errorf("put: %w", rpctypes.ErrNoSpace),
 			"put: etcdserver: mvcc: database space exceeded", []string{"free space"}},
 		{"nothing to add", rpctypes.ErrCompacted, "etcdserver: mvcc: required revision has been compacted", nil},
@@ -100,7 +100,7 @@ func TestHintsAreLeftOutOfMachineReadableFormats(t *testing.T) {
 
 			// The first command fails, the second succeeds, and the third has an unused argument.
 			stderr := outputOf(t, &os.Stderr, func() {
-				for _, command := range [][]string{{"put", "a", "1"}, {"alarm", "disarm"}, {"put", "a", "1", "2"}} {
+				for _, command := range [][]string{{"put", "a", "1"}, {"alarm", "disarm"}, {"get", "a", "b", "c"}} {
 					args := slices.Concat(command, c.flags, []string{"--endpoints", member})
 					stdoutOf(t, func() { run(args, c.environ) })
 				}

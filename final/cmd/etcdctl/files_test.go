@@ -32,6 +32,19 @@ func TestSnapshotSaveOverwritesOnlyRegularFiles(t *testing.T) {
 	require.Equal(t, "kept", string(b))
 }
 
+// A compressed backup is intact, so no command may call it damaged.
+func TestACompressedSnapshotIsNamed(t *testing.T) {
+	const packed = "testdata/saved-by-3.7.db.gz"
+	dir := filepath.Join(t.TempDir(), "data")
+	for _, args := range [][]string{
+		{"snapshot", "status", packed},
+		{"snapshot", "restore", packed, "--data-dir", dir},
+		{"snapshot", "restore", packed, "--data-dir", dir, "--skip-hash-check"},
+	} {
+		require.Contains(t, warns(t, exitError, args...), "is compressed")
+	}
+}
+
 // Every command that reads a database reports an empty file, and none creates a database from it.
 func TestAnEmptyFileIsNotADatabase(t *testing.T) {
 	dir := t.TempDir()

@@ -264,9 +264,6 @@ func (g *globals) credentials() (user, password string, err error) {
 	}
 
 	user, password, ok := strings.Cut(g.user, ":")
-	if user == "" {
-		return "", "", badArgs("--user has no name")
-	}
 	if !ok {
 		password, err = console.AskHidden("Password: ")
 		if err != nil {

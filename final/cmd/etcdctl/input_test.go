@@ -46,6 +46,16 @@ func TestTheFormsOfATransaction(t *testing.T) {
 		{"an invalid escape sequence", "\nput k \"C:\\dir x\"\n\n\n", ""},
 		{"an unclosed quote", "\nput k \"a b\n\n\n", ""}, // 3.4 and 3.7 store "a"
 		{"no final empty line", "\nput k v\n\n", ""},
+		{"a note after a request", "\nput k v # a note\n\n\n", "v"},
+		{"a note after a condition", "ver(\"k\") = \"0\" # a note\n\nput k v\n\n\n", "v"},
+		{"JSON in single quotes", "\nput k '{\"port\": 80}'\n\n\n", `{"port": 80}`},
+
+		// 3.4 and 3.7 drop the rest of these lines.
+		{"a value of two words", "\nput k hello world\n\n\n", ""},
+		{"quotes within quotes", "\nput k \"{\"port\": 80}\"\n\n\n", ""},
+		{"a get of three keys", "\nput k v\nget a b c\n\n\n", ""},
+		{"two conditions on a line", "ver(\"k\") = \"0\" && ver(\"b\") = \"9\"\n\nput k v\n\n\n", ""},
+		{"quotes within a condition", "val(\"k\") = \"{\"a\": 1}\"\n\n\nput k v\n\n", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			prints(t, exitSuccess, "--endpoints", member, "del", "k")
@@ -60,6 +70,52 @@ func TestTheFormsOfATransaction(t *testing.T) {
 			require.Equal(t, c.value, strings.TrimSuffix(value, "\n"))
 		})
 	}
+}
+
+func TestATruncatedTransactionNamesWhatIsMissing(t *testing.T) {
+	typeIn(t, "\nput k v\n\n")
+	require.Contains(t, warns(t, exitInvalidInput, "txn"), "empty line")
+}
+
+// 3.4 and 3.7 store only the first word of the value.
+func TestAPutWithSurplusWordsIsRefused(t *testing.T) {
+	member := v3rpctest.Start(t)
+	require.Contains(t, warns(t, exitBadArgs, "--endpoints", member, "put", "k", "hello", "world"), `"hello world"`)
+	require.Empty(t, prints(t, exitSuccess, "--endpoints", member, "get", "k"))
+
+	prints(t, exitSuccess, "--endpoints", member, "put", "k", "v", "#", "a", "note")
+	require.Equal(t, "k\nv\n", prints(t, exitSuccess, "--endpoints", member, "get", "k"))
+}
+
+// A script that passes --user "$USER:$PASSWORD" must also work without authentication, when both are empty.
+func TestAUserWithoutANameIsNoUser(t *testing.T) {
+	member := v3rpctest.Start(t)
+	for _, user := range []string{":", ":secret"} {
+		require.Equal(t, "OK\n", prints(t, exitSuccess, "--endpoints", member, "--user", user, "put", "a", "1"))
+	}
+}
+
+// A role may only read the prefix /app/. Its user's put is denied, and root grants what the hint suggests.
+func TestTheHintAboutAPermissionTakesNothingAway(t *testing.T) {
+	e, err := startIn(t, filepath.Join(t.TempDir(), "data"))
+	require.NoError(t, err)
+	member := e.Clients[0].Addr().String()
+	as := func(user, line string) []string {
+		return append(strings.Fields(line), "--endpoints", member, "--user", user)
+	}
+	for _, line := range []string{
+		"user add root:pw", "user grant-role root root", "user add al:pw", "role add app", "user grant-role al app",
+		"role grant-permission app read /app/ --prefix", "auth enable",
+	} {
+		prints(t, exitSuccess, as("root:pw", line)...)
+	}
+
+	hint := warns(t, exitError, as("al:pw", "del /app/ --prefix")...)
+	grant := regexp.MustCompile(`role grant-permission ROLE \S+ KEY`).FindString(hint)
+	require.Contains(t, hint, "--prefix")
+	prints(t, exitSuccess, as("root:pw", strings.NewReplacer("ROLE", "app", "KEY", "/app/ --prefix").Replace(grant))...)
+	prints(t, exitSuccess, as("al:pw", "del /app/ --prefix")...)
+	prints(t, exitSuccess, as("al:pw", "get /app/ --prefix")...)
 }
 
 // The password for --user is the first line of the input, and the command gets all of the rest.

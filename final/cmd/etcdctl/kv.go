@@ -214,6 +214,16 @@ func (f *putFlags) op(args []string, stdin io.Reader) (clientv3.Op, error) {
 
 var errPutArgs = badArgs("put command needs 1 argument and input from stdin or 2 arguments")
 
+// checkSurplus returns an error if a request has more than two arguments, unless the rest is a note that
+// begins with #. Dropping the rest, as etcd does, would store only the beginning of a value.
+func checkSurplus(_ *cobra.Command, args []string) error {
+	if len(args) <= 2 || strings.HasPrefix(args[2], "#") {
+		return nil
+	}
+	return badArgs(`unexpected argument %q: quote a key or value that contains spaces, `+
+		`as in put k "hello world" or put k '{"port": 80}'`, args[2])
+}
+
 func (c *ctl) getCommand() *cobra.Command {
 	var f getFlags
 	cmd := &cobra.Command{
@@ -252,7 +262,7 @@ func (c *ctl) putCommand() *cobra.Command {
 	var f putFlags
 	cmd := &cobra.Command{
 		Use:   "put KEY [VALUE]",
-		Args:  c.maxArgs(2),
+		Args:  cobra.MatchAll(checkSurplus, c.maxArgs(2)),
 		Short: "Write a value to a key, creating the key if necessary",
 		Long: `If you leave out VALUE, all of standard input becomes the value.
 A key or value that begins with '-' looks like a flag, so write it after '--':

@@ -12,6 +12,7 @@ import (
 	"io/fs"
 	"os"
 	"os/signal"
+	"slices"
 	"syscall"
 
 	"github.com/spf13/cobra"
@@ -114,16 +115,32 @@ func writeSnapshot(snapshot io.Reader, path string) error {
 	return nil
 }
 
-// checkContent returns an error unless file is a nonempty regular file. Without this check, bbolt would
-// silently turn an empty file into a new database, and reading from a named pipe could block forever.
+// checkContent returns an error unless file is a nonempty regular file that is not compressed. Without this
+// check, bbolt would silently turn an empty file into a new database, and call a compressed one damaged.
+// Reading from a named pipe could block forever.
 func checkContent(file fs.FileInfo, path string) error {
 	switch {
 	case !file.Mode().IsRegular():
 		return fmt.Errorf("%s is not a regular file (%s)", path, file.Mode())
 	case file.Size() == 0:
 		return fmt.Errorf("%s is empty", path)
+	case isCompressed(path):
+		return fmt.Errorf("%s is compressed: unpack it first", path)
 	}
 	return nil
+}
+
+// isCompressed reports whether the file at path begins like a gzip, zip, zstd, xz or bzip2 file.
+func isCompressed(path string) bool {
+	file, err := os.Open(path)
+	if err != nil {
+		return false // the caller reports this when it opens the file
+	}
+	defer file.Close()
+
+	var head [2]byte
+	_, _ = file.Read(head[:])
+	return slices.Contains([]string{"\x1f\x8b", "PK", "\x28\xb5", "\xfd7", "BZ"}, string(head[:]))
 }
 
 // checkHash verifies the SHA-256 hash at the end of a snapshot file, and returns the size of the

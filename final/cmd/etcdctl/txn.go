@@ -2,7 +2,9 @@ package main
 
 import (
 	"bufio"
+	"errors"
 	"fmt"
+	"io"
 	"os"
 	"strings"
 
@@ -79,6 +81,9 @@ func readBlock[T any](in *bufio.Reader, parse func(line string) (T, error)) ([]T
 	var block []T
 	for {
 		line, err := in.ReadString('\n')
+		if err == io.EOF {
+			err = errors.New("the input ended too soon: each of the three blocks needs an empty line after it, even the last")
+		}
 		if err != nil {
 			return nil, fail(exitInvalidInput, err)
 		}
@@ -137,6 +142,9 @@ func parseOp(line string) (op clientv3.Op, err error) {
 
 	if err := fs.Parse(words[1:]); err != nil {
 		return op, failf(exitInvalidInput, "invalid txn request: %s", line)
+	}
+	if err := checkSurplus(nil, fs.Args()); err != nil {
+		return op, fail(exitInvalidInput, err)
 	}
 	return parse(fs.Args())
 }

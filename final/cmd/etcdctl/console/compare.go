@@ -16,7 +16,8 @@ var compareTargets = map[string]func(string) clientv3.Cmp{
 	"lease": clientv3.LeaseValue,
 }
 
-// ParseCompare parses a condition of the form TARGET("KEY") OP "VALUE".
+// ParseCompare parses a condition of the form TARGET("KEY") OP "VALUE". Only a note that begins with #
+// may follow it.
 func ParseCompare(line string) (clientv3.Cmp, error) {
 	var none clientv3.Cmp
 	target, rest, ok := strings.Cut(line, "(")
@@ -24,8 +25,13 @@ func ParseCompare(line string) (clientv3.Cmp, error) {
 		return none, fmt.Errorf("malformed comparison: %s", line)
 	}
 	var key, op, value string
-	if n, err := fmt.Sscanf(rest, "%q) %s %q", &key, &op, &value); n != 3 || err != nil {
+	input := strings.NewReader(rest)
+	if n, err := fmt.Fscanf(input, "%q) %s %q", &key, &op, &value); n != 3 || err != nil {
 		return none, fmt.Errorf("malformed comparison: %s; got %s(%q) %s %q", line, target, key, op, value)
+	}
+	if surplus := strings.TrimSpace(rest[len(rest)-input.Len():]); surplus != "" && surplus[0] != '#' {
+		return none, fmt.Errorf(`malformed comparison: %s (unexpected %s; `+
+			`give each condition its own line, and write a quote within a value as \")`, line, surplus)
 	}
 
 	newCmp, ok := compareTargets[target]
