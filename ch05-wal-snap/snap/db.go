@@ -265,7 +265,7 @@ func parseDBName(name string) (index uint64, ok bool) {
 // The consistentIndex argument is the last log index applied to the database. If it is below the
 // snapshot's index, the member crashed after recording a snapshot from the leader but before
 // installing the database that came with the snapshot. The received database still exists (invariant
-// D2), so RecoverDB installs it now.
+// D2), so RecoverDB installs it now. If there is none, the error wraps [ErrNoDBSnapshot].
 func (s *Snapshotter) RecoverDB(
 	snapshot raftpb.Snapshot, consistentIndex uint64, name string,
 ) (replaced bool, err error) {
@@ -274,12 +274,6 @@ func (s *Snapshotter) RecoverDB(
 		return false, nil
 	}
 	d, err := s.HoldDB(want)
-	if errors.Is(err, ErrNoDBSnapshot) {
-		return false, fmt.Errorf("%s only has the writes up to index %d, "+
-			"but this member starts from the snapshot at %d; "+
-			"replace this member, or rebuild the cluster: %w",
-			filepath.Join(s.dir, name), consistentIndex, want, err)
-	}
 	if err == nil {
 		err = d.Install(name)
 	}

@@ -210,9 +210,7 @@ func TestAMissingDatabaseIsReported(t *testing.T) {
 	require.False(t, replaced)
 	_, err = s.RecoverDB(at(10, 1), 9, "db")
 	require.ErrorIs(t, err, ErrNoDBSnapshot)
-	for _, want := range []string{"index 9", "snapshot at 10", DBFileName(10), "replace this member"} {
-		require.ErrorContains(t, err, want)
-	}
+	require.ErrorContains(t, err, DBFileName(10))
 	receive(t, s, 10)
 	replaced, err = s.RecoverDB(at(10, 1), 9, "db")
 	require.NoError(t, err)

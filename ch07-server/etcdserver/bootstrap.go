@@ -203,8 +203,8 @@ func (b *bootstrapped) create(cfg *ServerConfig) error {
 		return fmt.Errorf("no write-ahead log in %s, but data directory %s has been used: if the log is kept elsewhere, name its directory with --wal-dir: %w",
 			cfg.WALDir(), cfg.DataDir, err)
 	}
-	if len(cfg.InitialPeerURLsMap[cfg.Name]) == 0 {
-		return fmt.Errorf("couldn't find local name %q in the initial cluster configuration", cfg.Name)
+	if err := checkName(cfg); err != nil {
+		return err
 	}
 	if !cfg.NewCluster {
 		return b.join(cfg)
@@ -222,6 +222,14 @@ func (b *bootstrapped) create(cfg *ServerConfig) error {
 		return err
 	}
 	return b.startNewCluster(cfg, planned)
+}
+
+// checkName returns an error unless the member is in --initial-cluster, as it must be on a first start.
+func checkName(cfg *ServerConfig) error {
+	if len(cfg.InitialPeerURLsMap[cfg.Name]) == 0 {
+		return fmt.Errorf("couldn't find local name %q in the initial cluster configuration", cfg.Name)
+	}
+	return nil
 }
 
 // join starts a member that has already been added to a running cluster. It asks the configured
@@ -388,6 +396,9 @@ func (b *bootstrapped) restartRaft(cfg *ServerConfig, found durable.Found) error
 // repeatFirstStart starts a member whose first run created the log but stopped before writing any
 // entry to it. The configuration must still describe the same member and cluster.
 func (b *bootstrapped) repeatFirstStart(cfg *ServerConfig) error {
+	if err := checkName(cfg); err != nil {
+		return err
+	}
 	if !cfg.NewCluster {
 		running, self, err := findCluster(cfg)
 		if err != nil {

@@ -299,3 +299,15 @@ func TestOnlyAnUnusedDatabaseMayLackItsKeys(t *testing.T) {
 		}
 	}
 }
+
+// A member that stopped before its first entry repeats its first start, and so checks its configuration again.
+func TestARepeatedFirstStartNeedsTheMembersName(t *testing.T) {
+	cfg := quietConfig(t)
+	newManualServer(t, cfg).Stop()
+
+	cfg.Name = "other"
+	for _, cfg.NewCluster = range []bool{true, false} {
+		_, err := NewServer(cfg)
+		require.ErrorContains(t, err, `couldn't find local name "other"`)
+	}
+}

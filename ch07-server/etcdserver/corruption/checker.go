@@ -234,6 +234,9 @@ func (c *Checker) hasKeys(revision int64) bool {
 // whose data differs. The alarm blocks all writes until an operator disarms it. CheckData is called
 // on the leader.
 func (c *Checker) CheckData(ctx context.Context) {
+	if len(c.Cluster.Members()) <= 1 {
+		return
+	}
 	if err := c.Server.LinearizableReadNotify(ctx); err != nil {
 		return // probably no longer the leader
 	}

@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -84,6 +85,18 @@ func TestOnlyADifferenceThatLastsRaisesAnAlarm(t *testing.T) {
 			require.Len(t, o.alarms, row.alarms, row.name)
 		})
 	}
+}
+
+// A sole member has nobody to compare its data with, which is no reason for a warning.
+func TestASoleMemberDoesNotWarn(t *testing.T) {
+	var logged strings.Builder
+	lg := slog.New(slog.NewTextHandler(&logged, &slog.HandlerOptions{Level: slog.LevelWarn}))
+	cluster, err := membership.NewClusterFromURLsMap(lg, "test", map[string][]string{"m1": {"http://m1:2380"}})
+	require.NoError(t, err)
+
+	c := &Checker{Log: lg, ID: cluster.MemberByName("m1").ID, Server: &others{}, Cluster: cluster, KV: ownStore{}}
+	c.CheckData(t.Context())
+	require.Empty(t, logged.String())
 }
 
 // HashHere(0) must return the current hash, and not the one (77) that was saved by a compaction at revision 0. The

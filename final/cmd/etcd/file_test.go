@@ -73,7 +73,9 @@ nothing:
 		require.True(t, c.ClientTLSInfo.ClientCertAuth)
 		require.Equal(t, "p.key", c.PeerTLSInfo.KeyFile)
 		require.Equal(t, "member", c.PeerTLSInfo.AllowedCN)
-		require.Equal(t, []string{"the configuration file has unknown keys: typo"}, o.warnings)
+		require.Len(t, o.warnings, 2)
+		require.Contains(t, o.warnings[0], "ignored because of the configuration file")
+		require.Equal(t, "the configuration file has unknown keys: typo", o.warnings[1])
 	}
 }
 

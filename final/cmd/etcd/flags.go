@@ -53,53 +53,67 @@ func newFlagSet(o *options) *pflag.FlagSet {
 var errUsage = errors.New("wrong flag")
 
 // parse reads the settings from the command line and the environment. If either names a configuration
-// file, the settings come from that file alone.
+// file, the settings come from that file alone. Even after an error, the options hold the warnings so far.
 func parse(args, environ []string) (*options, error) {
+	o := newOptions()
+
 	// Check for these subcommands first, because otherwise the error would complain about unknown flags.
 	if len(args) > 0 && (args[0] == "gateway" || args[0] == "grpc-proxy") {
-		return nil, fmt.Errorf("'etcd %s' is not implemented: run the one from etcd in front of this server, "+
+		return o, fmt.Errorf("'etcd %s' is not implemented: run the one from etcd in front of this server, "+
 			"or point clients directly at the members", args[0])
 	}
 
-	o := newOptions()
 	fs := newFlagSet(o)
 	if err := parseArguments(fs, doubleDashes(fs, args)); err != nil || o.showVersion {
 		return o, err
 	}
 	if fs.NArg() > 0 {
-		return nil, fmt.Errorf("'%s' is not a valid flag", fs.Arg(0))
+		return o, fmt.Errorf("'%s' is not a valid flag", fs.Arg(0))
 	}
 
-	_, values := variables(environ)
+	names, values := variables(environ)
 	file := o.configFile
 	if file == "" {
 		file = values[envName("config-file")]
 	}
 	if file != "" {
-		return parseFile(file)
+		return parseFile(file, otherSettings(fs, names))
 	}
 
 	if err := setFromEnvironment(fs, environ, o.warn); err != nil {
-		return nil, err
+		return o, err
 	}
 	if err := embed.RefuseUnsupported(fs, o.warn); err != nil {
-		return nil, err
+		return o, err
 	}
 	if fs.Changed("listen-client-urls") && !fs.Changed("advertise-client-urls") {
-		return nil, errors.New("--advertise-client-urls is required when --listen-client-urls is set explicitly")
+		return o, errors.New("--advertise-client-urls is required when --listen-client-urls is set explicitly")
 	}
 	return o, o.cfg.Validate()
 }
 
-// parseFile returns the default options, overridden by the configuration file at path.
-func parseFile(path string) (*options, error) {
+// parseFile returns the default options, overridden by the configuration file at path. It warns
+// about the ignored settings, which were given in other ways.
+func parseFile(path string, ignored []string) (*options, error) {
 	o := newOptions()
 	fs := newFlagSet(o)
 	o.configFile = path
+	if len(ignored) > 0 {
+		o.warn("these settings are ignored because of the configuration file: " + strings.Join(ignored, ", "))
+	}
 	if err := embed.SetFromFile(fs, path, o.warn); err != nil {
-		return nil, err
+		return o, err
 	}
 	return o, o.cfg.Validate()
+}
+
+// otherSettings returns the flags that are set in fs, and then the variables, except for those that name
+// the configuration file.
+func otherSettings(fs *pflag.FlagSet, variables []string) (names []string) {
+	fs.Visit(func(f *pflag.Flag) { names = append(names, "--"+f.Name) })
+	return slices.DeleteFunc(append(names, variables...), func(name string) bool {
+		return name == "--config-file" || name == envName("config-file")
+	})
 }
 
 func (o *options) warn(line string) { o.warnings = append(o.warnings, line) }

@@ -7,6 +7,7 @@
 // when it gets a signal (signal_*.go).
 //
 // A configuration error is reported in one line on standard error, before anything on disk has changed.
+// It follows the warnings about settings that were ignored, since a misspelled one may be its cause.
 // The exit status is 2 for an unknown or malformed flag, and 1 otherwise. After SIGINT or SIGTERM, the
 // server shuts down cleanly and then dies from the same signal, so that the parent process
 // can see why the server exited. A member that has been removed from its cluster exits with
@@ -41,7 +42,7 @@ func run(args, environ []string, stdout, stderr io.Writer) int {
 		printUsage(stdout)
 		return 0
 	case err != nil:
-		fail(stderr, fmt.Errorf("%w; see 'etcd --help'", err))
+		o.refuse(stderr, fmt.Errorf("%w; see 'etcd --help'", err))
 		if errors.Is(err, errUsage) {
 			return 2
 		}
@@ -53,10 +54,13 @@ func run(args, environ []string, stdout, stderr io.Writer) int {
 
 	lg, level, err := newLogger(o.log, stdout, stderr)
 	if err != nil {
-		fail(stderr, err)
+		o.refuse(stderr, err)
 		return 1
 	}
 	o.cfg.Logger, o.cfg.LogLevelVar = lg, level
+	for _, w := range o.warnings {
+		lg.Warn(w)
+	}
 	advertiseHost(lg, o.cfg, defaultHost())
 
 	e, err := embed.StartEtcd(o.cfg)
@@ -66,10 +70,7 @@ func run(args, environ []string, stdout, stderr io.Writer) int {
 	}
 
 	if o.configFile != "" {
-		lg.Info("the configuration was read from a file; other flags and variables are ignored", "path", o.configFile)
-	}
-	for _, w := range o.warnings {
-		lg.Warn(w)
+		lg.Info("the configuration was read from a file", "path", o.configFile)
 	}
 	return serve(e, o, environ, stderr)
 }
@@ -110,6 +111,14 @@ func serve(e *embed.Etcd, o *options, environ []string, stderr io.Writer) int {
 			return 1
 		}
 	}
+}
+
+// refuse reports an error that was found before the logger exists, along with the warnings so far.
+func (o *options) refuse(stderr io.Writer, err error) {
+	for _, w := range o.warnings {
+		fmt.Fprintln(stderr, "etcd: warning:", w)
+	}
+	fail(stderr, err)
 }
 
 func fail(stderr io.Writer, err error) { fmt.Fprintln(stderr, "etcd:", err) }

@@ -191,6 +191,39 @@ func TestConfigurationErrorsAreOneLine(t *testing.T) {
 	}
 }
 
+// A misspelled setting is often the reason why a start fails, whether that is noticed before or after the log is open.
+func TestAFailedStartNamesWhatItIgnored(t *testing.T) {
+	const listen = "listen-client-urls: http://127.0.0.1:0\nlisten-peer-urls: http://127.0.0.1:0\n"
+	const misspelled = "ETCD_INITIAL_ADVERTISE_PEER_URL"
+	for _, c := range []struct {
+		args, environ []string
+		want          string
+	}{
+		{
+			args: []string{
+				"--listen-client-urls=http://127.0.0.1:0", "--advertise-client-urls=http://x:1",
+				"--listen-peer-urls=http://127.0.0.1:0",
+			},
+			environ: []string{"ETCD_NAME=a", "ETCD_INITIAL_CLUSTER=a=http://127.0.0.1:1", misspelled + "=http://127.0.0.1:1"},
+			want:    misspelled,
+		},
+		{args: []string{"--election-timeout=200"}, environ: []string{"ETCD_HEARTBEAT=10"}, want: "ETCD_HEARTBEAT"},
+		{args: []string{"--log-level=loud"}, environ: []string{"ETCD_TYPO=1"}, want: "ETCD_TYPO"},
+		{args: []string{"--config-file", file(t, "election-timeout: 200\nhartbeat-interval: 10")}, want: "hartbeat-interval"},
+		{
+			args:    []string{"--config-file", file(t, listen+"initial-cluster: a=http://localhost:2380"), "--name=a"},
+			environ: []string{"ETCD_MAX_WALS=9"},
+			want:    "--name, ETCD_MAX_WALS",
+		},
+	} {
+		cmd := command(t, c.args...)
+		cmd.Env = append(cmd.Env, c.environ...)
+		_, stderr, status := finish(t, cmd)
+		require.Equal(t, 1, status, stderr)
+		require.Contains(t, stderr, c.want)
+	}
+}
+
 // A second server on the same data directory must exit with a one-line error, and leave the first one running.
 func TestADataDirectoryInUse(t *testing.T) {
 	s := startServer(t)
