@@ -11,8 +11,8 @@ import (
 	"insideetcd/ch05-wal-snap/wal/walpb"
 )
 
-// A member's own snapshot only sums up its log. A snapshot from the leader or from a restored backup
-// holds a state that the log does not lead to. The checks in this file keep a server from mixing the two.
+// A member's own snapshot can be rebuilt by replaying its log. A snapshot from the leader or from a
+// restored backup cannot. A server uses the checks in this file to tell the two kinds apart.
 
 // ErrLostSnapshot means that the member cannot start without a snapshot whose file it has lost.
 var ErrLostSnapshot = errors.New("a snapshot file is missing or damaged, and the log cannot replace it")
@@ -20,16 +20,16 @@ var ErrLostSnapshot = errors.New("a snapshot file is missing or damaged, and the
 // CheckFallback returns an error that wraps [ErrLostSnapshot] if one of the valid snapshots is newer
 // than f.Snapshot, and was not made from f.Entries.
 //
-// If the entry at its index has another term, the snapshot came from the leader, and replaced entries
-// that were never committed. If it has term 1, in which no leader is elected, it came from a restore,
+// A snapshot that matches no entry came from the leader, and may have replaced entries that were never
+// committed. A snapshot of term 1, in which no leader is elected, is assumed to come from a restore,
 // whose keys are in no entry. In both cases, a new member that is sent the entries would get wrong keys.
 func (f Found) CheckFallback(valid []walpb.Snapshot) error {
 	for _, s := range valid {
 		if s.Index <= f.Snapshot.Metadata.Index {
 			continue
 		}
-		isLast := func(e raftpb.Entry) bool { return e.Index == s.Index && e.Term == s.Term }
-		if s.Term == 1 || !slices.ContainsFunc(f.Entries, isLast) {
+		matches := func(e raftpb.Entry) bool { return e.Index == s.Index && e.Term == s.Term }
+		if s.Term == 1 || !slices.ContainsFunc(f.Entries, matches) {
 			return fmt.Errorf("%w: %s", ErrLostSnapshot, snap.FileName(s.Term, s.Index))
 		}
 	}

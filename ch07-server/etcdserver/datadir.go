@@ -247,15 +247,15 @@ func adviseOnLog(cfg *ServerConfig, consistentIndex uint64, err error) error {
 // restoreAdvice says how to restore from the database at path, which has applied the entries up to index.
 func restoreAdvice(cfg *ServerConfig, path string, index uint64) string {
 	if index == 0 {
-		return "its database is empty, so you need a backup"
+		return "this member's database is empty, so you need a backup"
 	}
 	walDir := ""
 	if cfg.DedicatedWALDir != "" {
 		walDir = " --wal-dir NEW_WAL"
 	}
-	return fmt.Sprintf("its database holds the v3 keys up to index %d, so run "+
-		"'etcdctl snapshot restore %s --skip-hash-check --data-dir NEW%s' with this member's --name and --initial-* flags. "+
-		"That loses any later writes and the v2 keys, but an older backup loses more", index, path, walDir)
+	return fmt.Sprintf("run 'etcdctl snapshot restore %s --skip-hash-check --data-dir NEW%s' "+
+		"with this member's --name and --initial-advertise-peer-urls, and only this member in --initial-cluster. "+
+		"That loses the v2 keys and any writes after index %d, but an older backup loses more", path, walDir, index)
 }
 
 // checkSupported returns an error if the log contains an entry that this build cannot execute.

@@ -127,7 +127,7 @@ func Open(cfg Config, db backend.Backend, from *raftpb.Snapshot) (*Machine, erro
 }
 
 // prepareUnused creates the buckets of the MVCC store if no member has used db yet. Otherwise that store
-// would take the database of etcd 3.4's v2 backup for damaged, because it has only the bucket meta.
+// would report damage in the database of etcd 3.4's v2 backup, which has only the bucket meta.
 func prepareUnused(db backend.Backend) {
 	tx := db.BatchTx()
 	tx.Lock()

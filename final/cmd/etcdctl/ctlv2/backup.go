@@ -1,6 +1,7 @@
 package ctlv2
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -115,7 +116,9 @@ func (b *backup) read() error {
 	if err != nil {
 		return err
 	}
-	for _, s := range slices.Backward(named) {
+	// Snapshots may be recorded out of order, so sort them to try the newest first.
+	slices.SortFunc(named, func(a, b walpb.Snapshot) int { return cmp.Compare(b.Index, a.Index) })
+	for _, s := range named {
 		found, err := snap.Read(filepath.Join(snapDir(b.dataDir), snap.FileName(s.Term, s.Index)))
 		if errors.Is(err, os.ErrPermission) {
 			return err
@@ -139,7 +142,7 @@ func (b *backup) read() error {
 	found := durable.Found{Snapshot: b.snapshot, Entries: b.entries}
 	if err := found.CheckFallback(named); err != nil {
 		return fmt.Errorf("%w; back up another member, or only the v3 keys: "+
-			"use 'etcdctl snapshot save' while the member runs, and otherwise copy its file snap/db", err)
+			"copy this member's file snap/db or, if it is still running, use 'etcdctl snapshot save'", err)
 	}
 	return wal.CheckComplete(found.LastIndex(), b.state.Commit, 0)
 }

@@ -10,6 +10,7 @@ import (
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch03-etcdraft/raftpb"
+	"insideetcd/ch05-wal-snap/durable"
 	"insideetcd/ch05-wal-snap/fileutil"
 	"insideetcd/ch05-wal-snap/wal"
 	"insideetcd/ch05-wal-snap/wal/walpb"
@@ -93,4 +94,22 @@ func TestABackupRebuildsADamagedFreelist(t *testing.T) {
 
 	b := backup{dataDir: dir, backupDir: filepath.Join(t.TempDir(), "copy"), withV3: true}
 	require.NoError(t, b.run())
+}
+
+// A member may record its own snapshot after a newer one from the leader. The backup must begin at the newer one.
+func TestABackupBeginsAtTheNewestSnapshot(t *testing.T) {
+	dir := t.TempDir()
+	log, err := durable.New(durable.Config{Logger: quiet, Dir: filepath.Join(dir, "member")})
+	require.NoError(t, err)
+	require.NoError(t, log.Create(nil))
+	require.NoError(t, log.Save(raftpb.HardState{Term: 2, Commit: 1}, []raftpb.Entry{{Term: 2, Index: 1}}))
+	for _, index := range []uint64{72, 1} {
+		require.NoError(t, log.SaveSnapshot(raftpb.Snapshot{Metadata: raftpb.SnapshotMetadata{Index: index, Term: 2}}))
+	}
+	require.NoError(t, log.Save(raftpb.HardState{Term: 2, Commit: 72}, nil))
+	require.NoError(t, log.Close())
+
+	b := backup{dataDir: dir}
+	require.NoError(t, b.read())
+	require.EqualValues(t, 72, b.snapshot.Metadata.Index)
 }
