@@ -254,7 +254,8 @@ func restoreAdvice(cfg *ServerConfig, path string, index uint64) string {
 		walDir = " --wal-dir NEW_WAL"
 	}
 	return fmt.Sprintf("run 'etcdctl snapshot restore %s --skip-hash-check --data-dir NEW%s' "+
-		"with this member's --name and --initial-advertise-peer-urls, and only this member in --initial-cluster. "+
+		"with a new --initial-cluster-token, this member's --name and --initial-advertise-peer-urls, "+
+		"and only this member in --initial-cluster. Start it with the same settings, and keep the old members stopped. "+
 		"That loses the v2 keys and any writes after index %d, but an older backup loses more", path, walDir, index)
 }
 

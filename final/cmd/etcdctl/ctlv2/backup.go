@@ -142,7 +142,7 @@ func (b *backup) read() error {
 	found := durable.Found{Snapshot: b.snapshot, Entries: b.entries}
 	if err := found.CheckFallback(named); err != nil {
 		return fmt.Errorf("%w; back up another member, or only the v3 keys: "+
-			"copy this member's file snap/db or, if it is still running, use 'etcdctl snapshot save'", err)
+			"use 'etcdctl snapshot save' if this member is running, and copy its file snap/db if it is stopped", err)
 	}
 	return wal.CheckComplete(found.LastIndex(), b.state.Commit, 0)
 }
