@@ -253,10 +253,10 @@ func restoreAdvice(cfg *ServerConfig, path string, index uint64) string {
 	if cfg.DedicatedWALDir != "" {
 		walDir = " --wal-dir NEW_WAL"
 	}
-	return fmt.Sprintf("run 'etcdctl snapshot restore %s --skip-hash-check --data-dir NEW%s' "+
+	return fmt.Sprintf("keep all the old members stopped, and run 'etcdctl snapshot restore %s --skip-hash-check --data-dir NEW%s' "+
 		"with a new --initial-cluster-token, this member's --name and --initial-advertise-peer-urls, "+
-		"and only this member in --initial-cluster. Start it with the same settings, and keep the old members stopped. "+
-		"That loses the v2 keys and any writes after index %d, but an older backup loses more", path, walDir, index)
+		"and only this member in --initial-cluster. Then start this member with --data-dir NEW%[2]s. "+
+		"Restoring loses the v2 keys and any writes after index %[3]d, but an older backup loses more", path, walDir, index)
 }
 
 // checkSupported returns an error if the log contains an entry that this build cannot execute.
