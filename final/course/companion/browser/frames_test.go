@@ -69,12 +69,10 @@ func TestEveryDrawingFits(t *testing.T) {
 // size depends on the length of the sentence.
 func (b *tab) showFrame(step int, width int64) {
 	b.t.Helper()
-	b.waitFor(`((slider, stage, drawn) => {
+	b.waitFor(`(slider => {
 		if (slider.value !== "%d") { slider.value = %[1]d; slider.dispatchEvent(new Event("input")); }
-		const box = getComputedStyle(stage);
-		return innerWidth === %d
-			&& ["width", "height"].every(side => Math.abs(drawn.getAttribute(side) - parseFloat(box[side])) < 1);
-	})($(".transport input"), $(".stage"), $("[data-drawing]"))`, step, width)
+		return innerWidth === %d && `+isDrawnAtItsSize+`;
+	})($(".transport input"))`, step, width)
 }
 
 // The picture has a handle that selects the revision of a compaction. Dragging it to revision 5 must remove a third
@@ -141,11 +139,12 @@ func TestPresentationModeShowsOnlyThePicture(t *testing.T) {
 	b.waitSentence("") // Wait for the picture, with any caption.
 	b.press("p" + kb.PageDown + kb.PageDown)
 	b.waitSentence("Both puts of the transaction")
-	b.waitFor(`location.search.endsWith("step=0&present")`)
+	b.waitFor(`location.href.endsWith("?present#slide2")`)
 	b.open(b.address())
-	b.waitFor(`$(".stage text") && !$(".walk").checkVisibility() && $(".stage").getBoundingClientRect().width > 1300`)
+	b.waitSentence("Both puts of the transaction")
+	b.waitFor(`!$(".walk").checkVisibility({visibilityProperty: true}) && $(".stage").getBoundingClientRect().width > 1300`)
 	b.press(kb.Escape)
-	b.waitFor(`$(".walk").checkVisibility() && !location.search.includes("present")`)
+	b.waitFor(`$(".walk").checkVisibility({visibilityProperty: true}) && !location.search.includes("present")`)
 }
 
 // In lesson 3, entries 3 to 6 reach the application in a Ready, and two majorities have no node in common.

@@ -42,13 +42,14 @@ func (b *tab) overflow() int {
 }
 
 // overlaps returns the pairs of visible labels that match a selector and overlap each other. The bounding
-// box of a text is taller than its letters, so the top and bottom fifths are ignored.
+// box of a text is taller than its letters, so the top and bottom fifths are ignored. So is another half pixel,
+// because the box is rounded to whole pixels, also in a picture that is scaled.
 func (b *tab) overlaps(selector string) []string {
 	b.t.Helper()
 	b.waitFor(`$(%q)`, selector)
 	return eval[[]string](b, fmt.Sprintf(`$$(%q).filter(e => e.checkVisibility({opacityProperty: true})).map(e => {
 		const {left, right, top, bottom, height} = e.getBoundingClientRect();
-		return {text: e.textContent, left, right, top: top + height / 5, bottom: bottom - height / 5};
+		return {text: e.textContent, left, right, top: top + height / 5 + 0.5, bottom: bottom - height / 5};
 	}).flatMap((a, i, all) => all.slice(0, i)
 		.filter(b => a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom)
 		.map(b => b.text + " / " + a.text))`, selector))

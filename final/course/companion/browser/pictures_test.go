@@ -68,7 +68,7 @@ func (b *tab) drawFigures(walks []walk.Walk) map[string]string {
 		b.open(fmt.Sprintf("/%s/%s", w.In, w.File()))
 		b.waitSentence("")
 		eval[any](b, `(sheet => {
-			sheet.replaceSync("#pane .stage { flex: none; width: 840px; height: 400px; zoom: 1 }");
+			sheet.replaceSync("#pane .stage { flex: none; width: 840px; height: 400px; --zoom: 1 !important }");
 			document.adoptedStyleSheets.push(sheet);
 		})(new CSSStyleSheet())`)
 

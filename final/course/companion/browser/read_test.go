@@ -21,7 +21,7 @@ const aWalk = "/en/ch07-server/book/en/7.3.2.md"
 // named in the URL.
 func (b *tab) waitAt(section string) {
 	b.t.Helper()
-	b.waitFor(`$("section.here").id === %q && location.hash === "#" + %[1]q &&
+	b.waitFor(`$("section.here").id === %q && location.hash.split(":")[0] === "#" + %[1]q &&
 		(box => box.top >= 0 && box.top < innerHeight)($("section.here").getBoundingClientRect())`, section)
 }
 
@@ -85,9 +85,9 @@ func TestTheURLRestoresTheStop(t *testing.T) {
 		b.waitAt("stop3")
 	}
 
-	// A URL with a stop that does not exist opens the introduction.
+	// A URL with a stop that does not exist opens the last one.
 	b.open(aWalk + "#stop99")
-	b.waitFor(`$("section.here").id === "intro"`)
+	b.waitFor(`$("section.here") === $$("[id^=stop]").at(-1)`)
 }
 
 func TestSwitchingLanguagesKeepsThePosition(t *testing.T) {

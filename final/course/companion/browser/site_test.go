@@ -54,6 +54,7 @@ func TestTheSite(t *testing.T) {
 		TestWinningTheFirstAndTheLastLevel, TestLinksToSolutions, TestTheGameLeadsToThePlayground,
 		TestTheTopBarLeadsToEveryLesson, TestTheSearchLeadsIntoAPath,
 		TestBuildsWithAndWithoutABugShareAPage,
+		TestTheReaderKeepsTheirPlace, TestALinkWithinAPageCanBeUndone,
 	} {
 		t.Run(path.Ext(runtime.FuncForPC(reflect.ValueOf(test).Pointer()).Name())[1:], test)
 	}

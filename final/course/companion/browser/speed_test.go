@@ -46,6 +46,7 @@ func BenchmarkADrag(bench *testing.B) {
 	var means []float64
 	for _, demo := range recordedDemos(bench) {
 		b.openDemo(demo, lang.English)
+		eval[any](b, `$("#pane").focus()`)
 		sum := 0.0
 		for range bench.N {
 			sum += eval[float64](b, fmt.Sprintf(painted, "End")) + eval[float64](b, fmt.Sprintf(painted, "Home"))

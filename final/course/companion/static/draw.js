@@ -8,7 +8,7 @@
 // Part 4 of look.css explains what the classes and the shapes mean.
 
 import { html, useLayoutEffect, useRef, useState } from "./vendor/preact-htm.js";
-import { thing } from "./motion.js";
+import { scaleOf, thing } from "./motion.js";
 
 /** @typedef {"follower"|"pre-candidate"|"candidate"|"leader"|"learner"|"down"} Role */
 
@@ -75,11 +75,10 @@ export function fit(text, width) {
   return letters.slice(0, maxLetters - 1).join("") + "…";
 }
 
-// pointerIn returns the pointer's distance from the left edge of an element. It undoes any CSS
-// zoom, so the result is in the element's own coordinates.
+// pointerIn returns the pointer's distance from the left edge of an element, in the element's own
+// coordinates.
 export function pointerIn(element, event) {
-  const distance = event.clientX - element.getBoundingClientRect().x;
-  return distance / (element.currentCSSZoom ?? 1);
+  return (event.clientX - element.getBoundingClientRect().x) / scaleOf(element);
 }
 
 // ---------- Geometry ----------
@@ -207,8 +206,14 @@ export function Icon({ d, ...attributes }) {
   `;
 }
 
+// minScale is the most that a picture may shrink in order to get the height that it needs.
+const minScale = 0.7;
+
 // Sized is a <div> whose only child is a function of the div's width and height. Pictures use it to
-// draw at their real size instead of being scaled, so that their text never shrinks.
+// draw at their real size instead of being scaled, so that their text keeps its size.
+//
+// look.css makes two exceptions for a stage. It may set --zoom to scale the picture. And if the
+// stage is lower than --needs, the picture is drawn at that height, and then scaled down to fit.
 export function Sized({ children: draw, ...attributes }) {
   const ref = useRef();
   const [size, setSize] = useState({ width: 0, height: 0 });
@@ -216,7 +221,11 @@ export function Sized({ children: draw, ...attributes }) {
   useLayoutEffect(() => {
     const observer = new ResizeObserver(([entry]) => {
       const { width, height } = entry.contentRect;
-      setSize({ width, height });
+      const setting = name => parseFloat(getComputedStyle(entry.target).getPropertyValue(name));
+      const fitting = height / setting("--needs") || Infinity;
+      const scale = clamp(fitting, minScale, setting("--zoom") || 1);
+      ref.current.style.setProperty("--scale", scale);
+      setSize({ width: width / scale, height: height / scale });
     });
     observer.observe(ref.current);
     return () => observer.disconnect();

@@ -174,9 +174,7 @@ export function setUpNames() {
   $("button", panel).onclick = close;
   onKey("Escape", close);
 
-  // Read the state now, because read.js replaces it while the page loads.
-  const { state } = history;
-  addEventListener("load", () => returnTo(state));
+  addEventListener("load", () => returnTo(history.state));
   addEventListener("popstate", event => requestAnimationFrame(() => returnTo(event.state)));
   addEventListener("hashchange", markCurrentLink);
   addEventListener("pageshow", showNameInURL);

@@ -48,6 +48,14 @@ function millisOf(name) {
 
 export const prefersStill = () => millisOf("--trip") === 0;
 
+/**
+ * scaleOf returns by how much an element is enlarged on the screen.
+ *
+ * @param {Element} element
+ */
+export const scaleOf = element =>
+  element.getBoundingClientRect().width / parseFloat(getComputedStyle(element).width) || 1;
+
 const copyOf = element => element.cloneNode(true);
 
 // stopMotion ends the motion on a stage immediately.
@@ -138,7 +146,7 @@ export function stopGliding(stage) {
 // the element, the options that were passed to thing(), and the position of its first shape.
 function thingsIn(picture) {
   const origin = picture.getBoundingClientRect();
-  const zoom = picture.currentCSSZoom ?? 1;
+  const zoom = scaleOf(picture.querySelector(":scope > svg") ?? picture);
   const things = new Map();
 
   for (const element of picture.querySelectorAll("[data-thing]")) {
@@ -147,7 +155,7 @@ function thingsIn(picture) {
     const corner = { x: (box.x - origin.x) / zoom, y: (box.y - origin.y) / zoom };
     const center = { x: corner.x + box.width / zoom / 2, y: corner.y + box.height / zoom / 2 };
     const options = JSON.parse(element.dataset.motion ?? "{}");
-    const matrix = element.parentNode.getCTM();
+    const matrix = element.parentNode.getCTM() ?? new DOMMatrix(); // Firefox has none for an <svg>.
     things.set(element.dataset.thing, { ...options, element, shape, corner, center, matrix });
   }
   return things;

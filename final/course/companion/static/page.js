@@ -40,15 +40,22 @@ export function remember(key, value) {
   }
 }
 
-// onKey binds a key, such as "j" or "ArrowLeft", to an action. The key works only while the focus
-// is inside the element "within". The action does not run if the focused element needs the key
-// itself, as a text field does.
-export function onKey(key, action, within = window) {
-  let owners = "input:not([type=checkbox]), textarea, select, dialog";
-  if (key === " " || key === "Enter") owners += ", a, button, summary, input";
+/**
+ * onKey binds a key, such as "j" or "ArrowLeft", to an action. The key is left to the browser if
+ * the focused element needs it, as a text field does, or if the action does not apply.
+ *
+ * @param {string} key
+ * @param {(event: KeyboardEvent) => void} action
+ * @param {() => boolean} [applies]
+ */
+export function onKey(key, action, applies = () => true) {
+  let owners = "input:not([type=checkbox], [type=range]), textarea, dialog";
+  if (!/^(Escape|Page)/.test(key)) owners += ", select";
+  if (/^(Arrow|Home|End)/.test(key)) owners += ", [type=range]";
+  if (key === " " || key === "Enter") owners += ", a, button, summary, [type=checkbox]";
 
-  within.addEventListener("keydown", event => {
-    if (event.key !== key || event.ctrlKey || event.metaKey || event.altKey) return;
+  addEventListener("keydown", event => {
+    if (event.key !== key || event.ctrlKey || event.metaKey || event.altKey || !applies()) return;
     // Check visibility too, because a dialog keeps the focus for one frame after it has closed.
     if (event.target instanceof Element && event.target.closest(owners)?.checkVisibility()) return;
     event.preventDefault();
@@ -86,14 +93,18 @@ function setUpLiveTab() {
   if (Date.now() - Number(sentAt) < maxAgeMillis) tab.search = "traceID=" + sentAt;
 }
 
-// setUpLanguageLinks keeps the reader's place when they switch languages.
-function setUpLanguageLinks() {
-  for (const link of $$("#languages a")) {
-    link.onclick = () => {
-      link.search = location.search;
-      link.hash = location.hash;
-    };
-  }
+// setUpTopBar hides the top bar while the reader scrolls down. It brings the bar back when they
+// scroll up a little, so that they can reach it without leaving their place. After a jump, the bar
+// would only cover the target.
+function setUpTopBar() {
+  const maxStep = 200;
+  let previous = scrollY;
+  addEventListener("scroll", () => {
+    const rise = previous - scrollY;
+    if (Math.abs(rise) < 8) return;
+    $(".bar").classList.toggle("shown", scrollY < 8 || (rise > 0 && rise < maxStep));
+    previous = scrollY;
+  });
 }
 
 function setUpCheckboxes() {
@@ -160,7 +171,7 @@ function setUpLazyDialog({ dialog, control, key, module }) {
 
 setUpTheme();
 setUpLiveTab();
-setUpLanguageLinks();
+setUpTopBar();
 setUpCheckboxes();
 setUpDialogs();
 setUpLazyDialog({ dialog: $("#finder"), control: $("#search"), key: "/", module: "./search.js" });

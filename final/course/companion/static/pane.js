@@ -17,7 +17,7 @@ import { inWords } from "./raftrun.js";
  * the contents of an <svg class="picture">.
  *
  * By convention, a drawing first calls its layout function, and passes the result to its components
- * as "view". Text never shrinks, so a small picture omits details instead: view.wide is false on a
+ * as "view". Text hardly shrinks, so a small picture omits details instead: view.wide is false on a
  * phone, and view.roomy is true if there is room for everything. A drawing shows a single frame,
  * and names the things that move between frames; see motion.js.
  *
@@ -46,6 +46,13 @@ const icons = {
   unfold: "M2 5l5 5 5-5",
   present: "M1 5V1h4M9 1h4v4M13 9v4H9M5 13H1V9",
 };
+
+/**
+ * skippedSteps returns how many steps of a long run come before those that are loaded.
+ *
+ * @param {{place: {until?: string}, run: {steps: {moves?: number}[]}}} state
+ */
+export const skippedSteps = ({ place, run }) => (place.until ? run.steps[0].moves - 1 : 0);
 
 export function Pane(props) {
   const { run, menu, problem } = props;
@@ -107,9 +114,10 @@ function Words(props) {
 }
 
 function Choices(props) {
-  const { run, planted, without, presenting, folded, isPlayground, say, on } = props;
+  const { run, planted, without, presenting, slide, folded, isPlayground, say, on } = props;
   return html`
     <div class="choices">
+      ${presenting && html`<span id="slide" class="quiet">${slide}</span>`}
       ${!run.drawing && html`<${Raft.Choices} ...${props} />`}
       ${(without || planted) &&
       html`
@@ -169,12 +177,15 @@ function Frame({ run, step, cue, say, on }) {
 function Transport(props) {
   const { run, step, playing, say, on } = props;
   const last = run.steps.length - 1;
-  const skipped = props.place.until ? run.steps[0].moves - 1 : 0;
+  const skipped = skippedSteps(props);
+  const end = props.place.until ? props.furthest - 1 : last;
   const visibility = run.drawing && last === 0 ? "hidden" : "";
   const playIcon = playing
     ? { d: icons.pause, "stroke-width": 2.2 }
     : { d: icons.play, fill: "currentColor" };
-  const seek = event => on.go(Number(event.target.value), false, true);
+
+  // On a wide screen, the time strip of a simulation is the slider, but only for the loaded steps.
+  const needsSlider = run.drawing || end > last;
 
   return html`
     <div class="transport" style=${{ visibility }}>
@@ -194,15 +205,14 @@ function Transport(props) {
       </button>
       ${props.isPlayground && html`<${Speed} ...${props} />`}
       <span class="count"
-        ><b>${skipped + step}</b><span class="quiet"> / ${skipped + last}</span></span
-      >
+        ><b>${skipped + step}</b><span class="quiet"> / ${end}</span></span>
       <input
-        class=${run.drawing ? "" : "narrow"}
+        class=${needsSlider ? "" : "narrow"}
         type="range"
         aria-label=${say("time")}
-        max=${last}
-        value=${step}
-        oninput=${seek}
+        max=${end}
+        value=${skipped + step}
+        oninput=${event => on.slideTo(Number(event.target.value))}
       />
       ${run.drawing
         ? html`<span class="quiet broad">${say("recorded")}</span>`

@@ -9,9 +9,9 @@
 // the walk's text that names a demo and a step. The picture goes there when the reader scrolls to
 // the cue or clicks it.
 //
-// A place is the set of URL parameters that identifies a run; package playground lists them. An act
-// is a command that the reader adds to a simulation, such as crashing a node. The acts are kept in
-// place.do.
+// In this module, a place is the set of URL parameters that identifies a run; package playground
+// lists them. An act is a command that the reader adds to a simulation, such as crashing a node.
+// The acts are kept in place.do.
 //
 // A simulation advances in moves, such as a clock tick or the delivery of a message, and records a
 // step for each. A demo is loaded whole. A cluster that runs on its own has no end, so only a
@@ -24,7 +24,8 @@ import { showCode } from "./code.js";
 import { range } from "./draw.js";
 import { request } from "./fetch.js";
 import { animationsOn, glide, move, prefersStill, stopGliding, stopMotion } from "./motion.js";
-import { Pane } from "./pane.js";
+import { Pane, skippedSteps } from "./pane.js";
+import { goTo, restorePlace } from "./place.js";
 import { actsOf, nextTick, prepare } from "./raftrun.js";
 import { top } from "./server.js";
 
@@ -43,13 +44,17 @@ let state = {
   place: {},
   run: null,
   step: 0,
+  // furthest is the most moves that have been loaded of this simulation, in any window.
+  furthest: 0,
   playing: false,
   speed: 1,
   // pending is the command whose outcome is being loaded, if any.
   pending: null,
   // chosen is the cue that was read last.
   chosen: null,
-  // exploring is set if the reader has moved the picture since then.
+  // reached is the cue that the reader has scrolled to. It differs after a click on another cue.
+  reached: null,
+  // exploring is set if the reader has moved the picture since the last cue.
   exploring: false,
   // heading is the cue toward which the picture is moving, if any.
   heading: null,
@@ -61,11 +66,11 @@ let state = {
   // folded hides the picture, to leave a small screen to the text or the code.
   folded: false,
   // presenting shows only the picture, enlarged for a lecture.
-  presenting: new URLSearchParams(location.search).has("present"),
+  presenting: false,
 };
 
 // While pinned is set, scrolling does not move the picture. This keeps the demo that the URL names
-// until the reader does something, because the browser scrolls by itself when it opens a page.
+// until the reader does something, because a page scrolls to the reader's place when it opens.
 let pinned = false;
 
 // moveCount numbers the changes of the picture, so that a response or an animation that is still
@@ -134,6 +139,7 @@ function set(change) {
     planted: plantedBug(),
     hasBugVariant: bugs.some(bug => state.place.demo?.startsWith(bug.with)),
     isPlayground: !firstCue,
+    slide: firstCue && `${cues.indexOf(state.chosen) + 1} / ${cues.length}`,
     running: state.playing && runsOnItsOwn(state.step),
   };
   render(html`<${Pane} ...${props} />`, pane);
@@ -149,40 +155,49 @@ function queryOf(place) {
   return new URLSearchParams(pairs).toString();
 }
 
-// currentSearch returns the query string that describes the state.
+// currentSearch returns the query string that describes the state. It leaves out a picture that
+// follows from the reader's place in the text.
 function currentSearch() {
-  // The playground plays if its address has no step.
-  const step = (firstCue || !state.playing) && `step=${state.step}`;
-  const parts = [queryOf(state.place), step, state.presenting && "present"];
-  return "?" + parts.filter(Boolean).join("&");
+  const { place, step, playing, exploring, chosen, reached, presenting } = state;
+  const isImplied = firstCue && !exploring && !place.do && chosen === reached;
+  const picture = isImplied ? [] : [queryOf(place), `step=${step}`, !firstCue && playing && "play"];
+  const query = [...picture, presenting && "present"].filter(Boolean).join("&");
+  return query && "?" + query;
 }
 
-function writeAddress() {
-  if (currentSearch() === (location.search || "?")) return;
-  history.replaceState(history.state, "", currentSearch() + location.hash);
-}
-
+let knownSearch; // the query string that was last read or written
 let addressTimer;
 
-// writeAddressSoon writes the state to the URL once the changes pause, because browsers limit how
-// often a page may change its URL.
-function writeAddressSoon() {
+function writeAddress() {
   clearTimeout(addressTimer);
-  addressTimer = setTimeout(writeAddress, 80);
+  addressTimer = undefined;
+  knownSearch = currentSearch();
+  if (knownSearch === location.search) return;
+  history.replaceState(history.state, "", location.pathname + knownSearch + location.hash);
+}
+
+// writeAddressSoon writes the state to the URL after a delay, because browsers limit how often a
+// page may change its URL.
+function writeAddressSoon() {
+  addressTimer ??= setTimeout(writeAddress, state.playing ? 400 : 150);
 }
 
 const playsUnasked = () => !firstCue && !prefersStill();
 
 function readAddress() {
-  const { step, present, ...place } = Object.fromEntries(new URLSearchParams(location.search));
+  knownSearch = location.search;
+  clearTimeout(addressTimer);
+  addressTimer = undefined;
+
+  const { step, play, present, ...place } = Object.fromEntries(new URLSearchParams(knownSearch));
   pinned = Boolean(place.demo);
-  state.exploring = pinned;
+  state = { ...state, exploring: pinned, presenting: present !== undefined };
 
   // Without a demo in the address, read.js announces the cue to show.
   if (firstCue && !pinned) return;
   open(place, step && (Math.trunc(Number(step)) || 0), {
     fromAddress: true,
-    playing: !step && playsUnasked(),
+    playing: (!step || play !== undefined) && playsUnasked(),
   });
 }
 
@@ -218,7 +233,6 @@ async function open(place, step, options = {}) {
     else run = prepare(recording, say);
 
     // A change to the acts adds to the browser's history, so that the Back button undoes it.
-    clearTimeout(addressTimer);
     if (!fromAddress && (place.do || "") !== (state.place.do || "")) {
       writeAddress();
       history.pushState(null, "");
@@ -227,8 +241,10 @@ async function open(place, step, options = {}) {
 
   const wanted = moves ? run.steps.findLastIndex(step => step.moves <= moves) : step;
   const playing = Boolean(options.playing) && !run.fixed;
+  const isSameRun = queryOf({ ...place, until: state.place.until }) === queryOf(state.place);
   state = {
     ...state,
+    furthest: Math.max(run.steps.at(-1).moves ?? 0, isSameRun && moves ? state.furthest : 0),
     pending: null,
     place,
     run,
@@ -398,7 +414,7 @@ function leap(direction) {
   }
 
   const current = demos.findIndex(demo => demo.name === state.place.demo);
-  const adjacent = current >= 0 && demos[current + direction];
+  const adjacent = current >= 0 && !main.matches(".lesson") && demos[current + direction];
   if (adjacent) open({ demo: adjacent.name }, 0);
 }
 
@@ -450,6 +466,7 @@ const on = {
 
   // begin shows a run from its start.
   begin(place) {
+    state.exploring = true;
     open(place, 0, { playing: playsUnasked() });
   },
 
@@ -460,6 +477,13 @@ const on = {
   // hold freezes the clock and the messages where they are, or releases them.
   hold(isHeld) {
     for (const animation of animationsOn($(".stage"))) animation.playbackRate = isHeld ? 0 : 1;
+  },
+
+  // slideTo shows a step that is counted from the start of the run, and not of the window.
+  slideTo(number) {
+    const step = number - skippedSteps(state);
+    if (step === clampStep(state.run, step)) go(step, false, true);
+    else seek(number + 1);
   },
 
   previous() {
@@ -493,14 +517,14 @@ const on = {
     // Also jump to the section that names the rule, without letting its cues move the picture.
     open({ demo: mainBug.demo }, mainBug.step);
     pinned = true;
-    if (!$("#without.here")) $(".stops [href='#without']").click();
+    if (!$("#without.here")) goTo($("#without"));
   },
 
   present(presenting = !state.presenting) {
     set({ presenting });
-    if (presenting) pane.focus();
-
-    writeAddressSoon();
+    writeAddress();
+    (presenting ? pane : $(".walk article"))?.focus({ preventScroll: true });
+    if (!presenting) restorePlace();
   },
 
   fold() {
@@ -532,15 +556,29 @@ const on = {
   },
 };
 
-onKey("ArrowRight", event => (event.shiftKey ? leap(1) : on.next()));
-onKey("ArrowLeft", event => (event.shiftKey ? leap(-1) : on.previous()));
-// Next to a text, Space scrolls that text unless the picture has the focus.
-onKey(" ", on.play, firstCue ? pane : window);
+// A sketch has no steps, and a hidden picture must not move. Both hide the playback controls.
+const hasSteps = () => $("#next")?.checkVisibility({ visibilityProperty: true });
+
+// Next to a text, the keys that scroll belong to that text, unless the picture has the focus.
+const ownsScrollKeys = () =>
+  hasSteps() && (!firstCue || state.presenting || pane.contains(document.activeElement));
+
+const isPresenting = () => state.presenting;
+
+// A lecturer's remote control sends PageDown and PageUp. Each cue is a slide, and the text scrolls
+// along behind the picture.
+const turnSlide = direction => goTo(cues[cues.indexOf(state.chosen) + direction]);
+
+onKey("ArrowRight", event => (event.shiftKey ? leap(1) : on.next()), hasSteps);
+onKey("ArrowLeft", event => (event.shiftKey ? leap(-1) : on.previous()), hasSteps);
+onKey(" ", on.play, ownsScrollKeys);
+onKey("Home", () => (state.place.until ? seek(1) : go(0)), ownsScrollKeys);
+onKey("End", () => go(Infinity), ownsScrollKeys);
 onKey("w", on.without);
 onKey("p", () => on.present());
-onKey("Escape", () => on.present(false));
-onKey("Home", () => (state.place.until ? seek(1) : go(0)));
-onKey("End", () => go(Infinity));
+onKey("Escape", () => on.present(false), isPresenting);
+onKey("PageDown", () => turnSlide(1), isPresenting);
+onKey("PageUp", () => turnSlide(-1), isPresenting);
 for (let n = 1; n <= 9; n++) {
   onKey(String(n), () => $(`[data-node=S${n}]`)?.focus());
 }
@@ -647,7 +685,7 @@ main.addEventListener("section", event => {
   set({ section: followsDemo ? null : event.detail });
 });
 main.addEventListener("cue", ({ detail: { reached, ahead } }) => {
-  state = { ...state, chosen: reached, exploring: pinned };
+  state = { ...state, reached, chosen: reached, exploring: pinned };
   if (pinned) set({});
   else if (ahead) showStart(ahead);
   else if (!reached.closest(".here")) showStill(reached.dataset.demo, reached.dataset.step);
@@ -665,16 +703,8 @@ for (const cue of cues) {
   };
 }
 
-// A lecturer's remote control sends PageDown and PageUp, which move from cue to cue.
-addEventListener("keydown", event => {
-  const direction = { PageDown: 1, PageUp: -1 }[event.key];
-  if (!direction || !state.presenting) return;
-  const cue = cues[cues.indexOf(state.chosen) + direction];
-  if (cue) follow(cue);
-});
-
 addEventListener("popstate", () => {
-  if (location.search !== currentSearch()) readAddress();
+  if (location.search !== knownSearch) readAddress();
 });
 
 pane.replaceChildren();

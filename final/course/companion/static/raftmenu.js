@@ -85,7 +85,7 @@ function showNextTo(dialog, box) {
   dialog.showModal();
 
   const { width, height } = dialog.getBoundingClientRect();
-  const toCSS = position => Math.max(margin, position) / (dialog.currentCSSZoom ?? 1) + "px";
+  const toCSS = position => Math.max(margin, position) + "px";
   dialog.style.left = toCSS(Math.min(box.right + margin, innerWidth - width - margin));
   dialog.style.top = toCSS(Math.min(box.top, innerHeight - height - margin));
 }

@@ -1,7 +1,7 @@
 // This module runs on the page of a lesson or a walk (a guided reading of the code). It tracks
-// which section is being read, highlights that section's number, shows its code alongside, and
-// names it in the URL. The reader is assumed to be at the reading line, an imaginary horizontal
-// line across the window. The page of a path works in the same way, with a section for each step.
+// which section is being read, highlights that section's number, and shows its code alongside.
+// The reader is assumed to be at the reading line, an imaginary horizontal line across the window;
+// see place.js. The page of a path works in the same way, with a section for each step.
 //
 // Some pages also have an animated picture, which player.js controls. A cue is a sentence in the
 // text that moves the picture when the reader gets to it. This module reports the reader's progress
@@ -9,6 +9,7 @@
 
 import { $, $$, onKey, recall, remember } from "./page.js";
 import { followReader } from "./etcd.js";
+import { goTo, nameOf, readingLine, scroller, topOf } from "./place.js";
 
 const main = $("main");
 const article = $("article");
@@ -17,26 +18,8 @@ const sections = $$("section", article);
 const cues = $$(".cue");
 const isLesson = main.matches(".lesson");
 
-// In a window that is at least this wide, look.css makes the article scroll instead of the window.
-const wide = matchMedia("(min-width: 1100px)");
-
 let currentSection;
 let announced = {};
-
-// The browser reports scrolling only in the next frame. handledPosition keeps such a late report
-// from undoing what the reader has chosen in the meantime, with a jump or a click.
-let handledPosition;
-const scrollPosition = () => article.scrollTop + scrollY;
-
-const topOf = element => element.getBoundingClientRect().top;
-
-// sectionAt returns the section that a URL fragment names. The IDs in a Chinese lesson are not
-// ASCII, so they may be percent-encoded.
-function sectionAt(hash) {
-  const isNamed = id =>
-    hash === "#" + id || hash?.toUpperCase() === "#" + encodeURI(id).toUpperCase();
-  return sections.find(section => isNamed(section.id) || isNamed($("h2[id]", section)?.id));
-}
 
 // isOpening reports whether a section precedes a walk's code. Such a section introduces the demo,
 // so it has a picture even if it has no cue.
@@ -55,14 +38,12 @@ function enter(section) {
   // If the page has cues, player.js decides which code is shown.
   if (cues.length === 0) showCode(withCode);
   for (const badge of $$(".stop")) {
-    const isHere = section === (badge.closest("section") ?? sectionAt(badge.hash));
+    const isHere = section.contains(badge) || decodeURI(badge.hash) === "#" + section.id;
     badge.classList.toggle("here", isHere);
     if (isHere) badge.classList.add("read");
   }
 
-  const hash = section === sections[0] ? "" : "#" + section.id;
-  history.replaceState(null, "", location.pathname + location.search + hash);
-  if (!main.matches(".path")) remember("last", main.dataset.walk + "#" + section.id);
+  if (!main.matches(".path")) remember("last", main.dataset.walk + "#" + nameOf(section));
   if (section === sections.at(-1)) remember("done " + main.dataset.walk, "yes");
   main.dispatchEvent(new CustomEvent("section", { detail: withCode }));
 }
@@ -98,27 +79,32 @@ function showCode(section) {
 // is not its heading.
 const firstParagraphOf = section => topOf($(":scope > :not(h2)", section));
 
-// handleScroll makes the section at the reading line the current one. The line is normally a third
-// of the way down the visible text. When the page is scrolled to the top, the line is at the first
-// paragraph instead, and moves down to its normal place as the reader scrolls.
-function handleScroll() {
-  if (scrollPosition() === handledPosition) return;
-  handledPosition = scrollPosition();
-
-  const scroller = wide.matches ? article : document.documentElement;
-  const { scrollTop, clientHeight, scrollHeight } = scroller;
-  const textTop = wide.matches ? topOf(article) : pane.getBoundingClientRect().bottom;
-  const visibleTop = Math.max(0, textTop);
-  const readingLine = Math.min(
-    visibleTop + (innerHeight - visibleTop) / 3,
-    firstParagraphOf(sections[0]) + 2 * scrollTop,
-  );
+// followScroll makes the section at the reading line the current one. When the page is scrolled to
+// the top, the line is at the first paragraph, and moves down to its normal place as the reader
+// scrolls.
+function followScroll() {
+  const { scrollTop, clientHeight, scrollHeight } = scroller();
+  const line = Math.min(readingLine(), firstParagraphOf(sections[0]) + 2 * scrollTop);
 
   const isAtBottom = scrollTop > 0 && scrollTop + clientHeight >= scrollHeight - 2;
   if (isAtBottom) enter(sections.at(-1));
-  else enter(sections.findLast(section => topOf(section) <= readingLine) ?? sections[0]);
-  announceCue(Math.max(readingLine, firstParagraphOf(currentSection)));
-  followReader(currentSection, readingLine);
+  else enter(sections.findLast(section => topOf(section) <= line) ?? sections[0]);
+  announceCue(Math.max(line, firstParagraphOf(currentSection)));
+  followReader(currentSection, line);
+}
+
+/**
+ * arriveAt makes the section of an element the current one, wherever the reading line is. A section
+ * may be too short to reach that line.
+ *
+ * @param {HTMLElement} target A section, a cue or another element within a section.
+ */
+function arriveAt(target) {
+  const section = target.closest("section");
+  const start = target.matches(".cue") ? target.previousElementSibling : target;
+  enter(section);
+  announceCue(Math.max(topOf(start), firstParagraphOf(section)));
+  followReader(section, topOf(target));
 }
 
 // announceCue tells player.js how far the reader has come, by sending the event "cue" with two
@@ -128,10 +114,10 @@ function handleScroll() {
 // A stop of a walk reaches its first cue immediately, because the picture would otherwise still be
 // that of the previous stop. A lesson waits, because it asks the reader to predict what happens.
 // Next to a passage without a cue, the picture is hidden.
-function announceCue(readingLine) {
+function announceCue(line) {
   if (cues.length === 0) return;
 
-  const isReached = mark => topOf(mark.previousElementSibling) <= readingLine;
+  const isReached = mark => topOf(mark.previousElementSibling) <= line;
   const marks = $$(".cue, .no-picture", currentSection);
   const lastMark = marks.findLast(isReached) ?? marks[0];
   const isUnpictured = !isOpening(currentSection) && !lastMark?.matches(".cue");
@@ -147,53 +133,33 @@ function announceCue(readingLine) {
   main.dispatchEvent(new CustomEvent("cue", { detail: announced }));
 }
 
-function jumpTo(section) {
-  if (!section) return;
-
-  // Ignore the scroll event that the jump causes. Otherwise a section that is too short to reach
-  // the reading line would be left immediately.
-  section.scrollIntoView();
-  handledPosition = scrollPosition();
+addEventListener("place", (/** @type {CustomEvent} */ { detail: target }) => {
+  const section = target?.closest("section");
+  if (!section) {
+    followScroll();
+    return;
+  }
 
   // Move the focus too, or else Tab would scroll back. The picture's controls keep the focus,
-  // because they stay in view.
+  // because they stay in view, and so does a dialog.
   section.tabIndex = -1;
-  if (!pane.contains(document.activeElement)) section.focus({ preventScroll: true });
-
-  enter(section);
-  announceCue(firstParagraphOf(section));
-  followReader(section, -Infinity);
-}
-
-main.onclick = event => {
-  const section = sectionAt(event.target.closest("a")?.getAttribute("href"));
-  if (!section) return;
-  event.preventDefault();
-  jumpTo(section);
-};
+  if (!document.activeElement.closest("#pane, dialog")) section.focus({ preventScroll: true });
+  arriveAt(target);
+});
 
 // A cue or a link to a line of code sends this event when the reader clicks it.
 main.addEventListener("visit", ({ target }) => {
-  const section = target.closest("section");
-  if (section !== currentSection) {
-    enter(section);
-    announceCue(topOf(target));
-    followReader(section, topOf(target));
-  }
-  handledPosition = scrollPosition();
+  if (!currentSection.contains(target)) arriveAt(target);
 });
-addEventListener("hashchange", () => jumpTo(sectionAt(location.hash)));
-addEventListener("scroll", handleScroll);
-article.addEventListener("scroll", handleScroll);
 pane.addEventListener("wheel", event => article.scrollBy(0, event.deltaY), { passive: true });
-onKey("j", () => jumpTo(sections[sections.indexOf(currentSection) + 1]));
-onKey("k", () => jumpTo(sections[sections.indexOf(currentSection) - 1]));
+onKey("j", () => goTo(sections[sections.indexOf(currentSection) + 1]));
+onKey("k", () => goTo(sections[sections.indexOf(currentSection) - 1]));
 onKey("]", () => $("a[rel=next]")?.click());
 onKey("[", () => $("a[rel=prev]")?.click());
 
 // On a phone, a lesson's output loses the padding between its columns. If a line is still too long,
 // it breaks between two columns, because the spaces within a short column do not break.
-if (innerWidth < 700) {
+if (scroller() !== article && article.clientWidth < 700) {
   const keepTogether = column => (column.length < 30 ? column.replaceAll(" ", "\u00a0") : column);
   const narrow = line => line.trim().split(/ {2,}/).map(keepTogether).join("  ");
   for (const output of $$(".lesson section > pre:not(.command) > code:not([class])"))
@@ -218,9 +184,5 @@ for (const code of $$("article :is(p, li) code")) {
 }
 
 // Focus the article so that PageDown scrolls it.
-if (wide.matches) article.focus({ preventScroll: true, focusVisible: false });
+if (scroller() === article) article.focus({ preventScroll: true, focusVisible: false });
 if (!recall("done " + main.dataset.walk)) remember("open " + main.dataset.walk, "yes");
-
-const linkedSection = sectionAt(location.hash);
-if (linkedSection) jumpTo(linkedSection);
-else handleScroll();

@@ -4,6 +4,7 @@
 import { $ } from "./page.js";
 import { setUpRecordings } from "./etcd-lines.js";
 import { request } from "./fetch.js";
+import { restorePlace } from "./place.js";
 import { language } from "./server.js";
 
 // loadCode returns the <main> element that shows a file, in the language of the page.
@@ -18,9 +19,9 @@ async function loadCode(file) {
   return $(`#${language} main`, versions) ?? $("main", versions);
 }
 
-// jumpToLine goes to the line that the URL names, which did not exist when the browser first looked
+// markLine marks the line that the URL names, which did not exist when the browser first looked
 // for it. It preserves the focus, because the reader may already be typing a search.
-function jumpToLine() {
+function markLine() {
   const focused = /** @type {HTMLElement} */ (document.activeElement);
   location.replace(location.hash);
   focused.focus({ preventScroll: true });
@@ -31,7 +32,8 @@ document.title = `${file} · ${document.title}`;
 
 try {
   $("main").replaceWith(await loadCode(file));
-  if (location.hash) jumpToLine();
+  if (location.hash) markLine();
+  restorePlace();
   await setUpRecordings();
 } catch {
   $("main [role=alert]").hidden = false;

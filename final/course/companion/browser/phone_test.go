@@ -1,0 +1,81 @@
+package browser
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/ch01-intro/support/testenv"
+	"insideetcd/final/course/walk"
+)
+
+var screenshots = flag.String("screenshots", "", "save the pictures of TestEveryCueOnAPhone in this `folder`")
+
+// illegible is an expression that lists what makes the picture hard to read, other than labels that overlap: a scale
+// below 70%, a label on a control or on the sentence, and a rectangle with a negative size.
+const illegible = `(() => {
+	const svg = $(".stage > svg"), scale = svg.getBoundingClientRect().height / svg.getAttribute("height");
+	const isShown = e => e.checkVisibility({visibilityProperty: true});
+	const controls = $$("#pane :is(button, input, select, .sentence, .count)").filter(isShown).map(e => e.getBoundingClientRect());
+	const isOnControl = ({left, right, top, bottom, height}) => controls.some(c =>
+		left < c.right && c.left < right && top + height / 5 < c.bottom && c.top < bottom - height / 5);
+	return [
+		...scale < 0.695 ? ["scaled to " + scale] : [],
+		...$$(".stage text").filter(e => isOnControl(e.getBoundingClientRect())).map(e => "on a control: " + e.textContent),
+		...$$(".stage rect:is([width^='-'], [height^='-'])").map(e => "negative size: " + e.outerHTML),
+	];
+})()`
+
+// isDrawnAtItsSize is a condition that holds if the picture has been drawn for the current shape of its stage.
+const isDrawnAtItsSize = `(svg => svg && ["width", "height"].every(side =>
+	Math.abs(svg.getAttribute(side) - parseFloat(getComputedStyle(svg)[side])) < 1.1))($(".stage > svg"))`
+
+// The test shows every cue of every lesson on a small phone, upright and on its side. The full suite adds the walks,
+// English, and a larger phone.
+func TestEveryCueOnAPhone(t *testing.T) {
+	testenv.Long(t)
+	languages, screens := []lang.Language{lang.Simplified}, []screen{small, landscape}
+	if testenv.All() {
+		languages, screens = append(languages, lang.English), append(screens, phone)
+	}
+
+	b := newTab(t, pages)
+	for _, l := range languages {
+		walks, err := walk.Read(project, l)
+		require.NoError(t, err)
+		for _, w := range walks {
+			if len(w.Cues) == 0 || !w.IsLesson() && !testenv.All() {
+				continue
+			}
+			for _, s := range screens {
+				b.subtest(fmt.Sprintf("%s/%s/%dx%d", l, w.ID, s.width, s.height), func(*testing.T) {
+					b.use(s)
+					b.open(fmt.Sprintf("/%s/%s", l, w.File()))
+					for n := range w.Cues {
+						b.checkCue(n, fmt.Sprintf("%s_%s_%dx%d_%d.png", l, w.ID, s.width, s.height, n+1))
+					}
+					assert.Zero(b.t, b.overflow())
+				})
+			}
+		}
+	}
+}
+
+// checkCue shows the nth cue of the page, counting from 0, and checks that its picture is legible.
+func (b *tab) checkCue(n int, screenshot string) {
+	eval[any](b, fmt.Sprintf(`$$(".cue")[%d].click()`, n))
+	b.waitFor(showsCue+` && `+isDrawnAtItsSize, n)
+
+	found := append(eval[[]string](b, `[...`+illegible+`, ...`+misfits+`]`), b.overlaps(".stage text")...)
+	assert.Empty(b.t, found, "slide %d", n+1)
+	if *screenshots != "" {
+		require.NoError(b.t, os.WriteFile(filepath.Join(*screenshots, screenshot), run(b, chromedp.CaptureScreenshot()), 0o600))
+	}
+}
