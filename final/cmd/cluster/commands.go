@@ -8,6 +8,7 @@ import (
 	"io"
 	"regexp"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -73,7 +74,11 @@ func (b *background) start(ctx context.Context, c *controller, s *screen, cmd co
 	b.running.Go(func() {
 		defer markPrinted()
 		err := c.run(ctx, cmd, func(r reply) {
-			s.show(fmt.Sprintf("[%s, revision %d]\n%s", r.Member, r.Revision, cmp.Or(r.Output, noKeys.In(s.in))))
+			source := r.Member
+			if r.Revision > 0 { // a list of members has none
+				source += fmt.Sprint(", revision ", r.Revision)
+			}
+			s.show(fmt.Sprintf("[%s]\n%s", source, cmp.Or(r.Output, noKeys.In(s.in))))
 			if cmd.traced {
 				showTrace(s, c.past.traceAt(r.TraceID))
 				cmd.traced = false // the events of a watch have no traces
@@ -226,11 +231,21 @@ func (c *controller) act(ctx context.Context, name, action string) (result lang.
 			return killedInstead, nil
 		}
 	case "restart":
+		isRemoved := func(a memberStatus) bool { return a.name == name && a.state == removed }
+		if slices.ContainsFunc(statuses(ctx, c.cluster), isRemoved) {
+			return wasRemoved, nil
+		}
 		m.Stop()
 		err = m.Start()
 	case "partition":
+		if clusterSize(statuses(ctx, c.cluster)) == 1 {
+			return hasNoPeers, nil
+		}
 		c.cluster.Partition(name)
 	case "heal":
+		if !c.cluster.IsPartitioned(name) {
+			return notCut, nil
+		}
 		c.cluster.Rejoin(name)
 	default:
 		err = fmt.Errorf("%q is not one of kill, stop, restart, partition, heal", action)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -37,6 +38,8 @@ type controller struct {
 	past    *history
 	watches chan struct{} // a semaphore with room for maxWatches
 	lines   *lineRecorder // nil unless the members are the book's etcd
+
+	isLatest bool // whether the members are today's etcd
 }
 
 // A command is a line that the user has typed, along with the choices that say how to run it.
@@ -56,9 +59,10 @@ type reply struct {
 	Watching bool   `json:"watching,omitempty"` // whether more replies may follow
 
 	// Key and Value are the arguments of the request, so that a web page does not have to parse the command.
-	// Value is escaped in the same way as Output.
-	Key   string `json:"key,omitempty"`
-	Value string `json:"value,omitempty"`
+	// They are escaped in the same way as Output. QuotedKey is the key as it has to be typed in another request.
+	Key       string `json:"key,omitempty"`
+	Value     string `json:"value,omitempty"`
+	QuotedKey string `json:"quotedKey"`
 }
 
 // run parses a request, sends it, and calls show with the reply. If the request is a watch, run then calls
@@ -117,7 +121,8 @@ func (c *controller) send(ctx context.Context, cmd command, req request) (reply,
 	target := targets[max(0, firstTraced)]
 
 	value := inside.PrintableUpTo([]byte(req.value), maxRequestBytes)
-	result := reply{Member: target.Name, Key: req.key, Value: value}
+	key := inside.Printable([]byte(req.key))
+	result := reply{Member: target.Name, Key: key, Value: value, QuotedKey: strconv.Quote(req.key)}
 	var output strings.Builder
 	err = hops.withClient(ctx, target, func(ctx context.Context, client *clientv3.Client) (err error) {
 		result.Revision, err = req.call(ctx, client, &output, cmd.in)
@@ -138,6 +143,7 @@ func (c *controller) send(ctx context.Context, cmd command, req request) (reply,
 
 	if cmd.traced && firstTraced >= 0 {
 		t := requestTrace{typed: inside.Printable([]byte(cmd.line)), hops: hops.complete(), untraced: hops.untraced}
+		t.members = clusterSize(statuses(ctx, c.cluster))
 		c.past.addTrace(t)
 		result.TraceID = t.at()
 	}

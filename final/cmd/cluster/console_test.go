@@ -26,7 +26,7 @@ func TestBadInputIsRejectedAndChangesNothing(t *testing.T) {
 			"etcdctl --endpoints=example.com:2379 del k", `txn if ver("k") = "1" then ls`,
 		},
 		"a quote is not closed": {
-			`put k "1 2`, `put k "1`, `put k '1`, `del "k`, `txn if ver("k") = "1" then put k "a else b"`,
+			`put k "1 2`, `put k "1`, `put k '1`, `del "k`, `txn if ver("k") = "1" then put k "a else b`,
 		},
 		"a transaction has one condition": {
 			"txn", `txn if ver("k") = "1"`, `txn if size("k") = "1" then del k`, `txn if ver("k") = "x" then del k`,

@@ -98,7 +98,7 @@ func (m moment) holders(index, term uint64) (names []string) {
 	matches := func(e inside.Entry) bool { return e.Index == index && e.Term == term }
 	for _, one := range m.Members {
 		inLog := one.Inside != nil && slices.ContainsFunc(one.Inside.Entries, matches)
-		if inLog || one.Commit >= index {
+		if one.State != removed && (inLog || one.Commit >= index) {
 			names = append(names, one.Name)
 		}
 	}
@@ -208,7 +208,8 @@ func (h *history) traceAt(at int64) requestTrace {
 }
 
 // add records the state of the cluster at one moment, and drops the moments that are too old. For a member that
-// did not respond, add carries over the term and the log that the member last reported.
+// did not respond, add carries over the term and the log that the member last reported. A removed member stays
+// removed, even if no other member is left to confirm that.
 func (h *history) add(m moment) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -217,6 +218,9 @@ func (h *history) add(m moment) {
 		if !one.responds() && len(h.moments) > 0 {
 			before := h.moments[len(h.moments)-1].Members[i]
 			one.Term, one.Commit = before.Term, before.Commit
+			if one.Role == down && before.State == removed {
+				one.State = removed
+			}
 		}
 
 		last, isKnown := h.lastInside.Load(one.Name)

@@ -58,6 +58,7 @@ import (
 	"insideetcd/ch07-server/etcdserver"
 	"insideetcd/final/cmd/cluster/inside"
 	"insideetcd/final/course/companion"
+	"insideetcd/final/course/walk"
 	"insideetcd/final/embed"
 	"insideetcd/final/localcluster"
 )
@@ -273,7 +274,7 @@ func withCluster(ctx context.Context, o options, s, news *screen,
 
 	waiting, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
-	if err := c.Healthy(waiting); err != nil {
+	if err := awaitHealthy(waiting, c); err != nil {
 		for _, m := range c.Members() {
 			if m.State() == localcluster.Ended {
 				s.sayEnded(m.Name)
@@ -283,6 +284,7 @@ func withCluster(ctx context.Context, o options, s, news *screen,
 	}
 
 	control := &controller{cluster: c, past: new(history), watches: make(chan struct{}, maxWatches)}
+	control.isLatest = o.allRun(useLatest)
 	project, errProject := companion.OpenProject(o.root) // the live page also works without the sources
 	site := companion.Options{Project: project, Cluster: web(control)}
 	if o.allRun(useBook) {
@@ -305,6 +307,24 @@ func withCluster(ctx context.Context, o options, s, news *screen,
 	return nil
 }
 
+// awaitHealthy waits until each member is healthy or has exited, and fails if all have exited. A member that was
+// removed from the cluster is started like any other, and exits as soon as it finds out. That can happen before or
+// during the wait, which must make no difference.
+func awaitHealthy(ctx context.Context, c *localcluster.Cluster) error {
+	var exits []error
+	for _, m := range c.Members() {
+		err := m.Healthy(ctx)
+		if err == nil {
+			continue
+		}
+		exits = append(exits, err)
+		if m.State() == localcluster.Running || len(exits) == len(c.Members()) {
+			return errors.Join(exits...)
+		}
+	}
+	return nil
+}
+
 // greet prints the address of the web page and the list of commands.
 func greet(s *screen, o options, c *localcluster.Cluster, page string, hasSources bool) {
 	endpoints := strings.ReplaceAll(strings.Join(c.Endpoints(), ","), "127.0.0.1:", ":") // to fit in 80 columns
@@ -315,6 +335,9 @@ func greet(s *screen, o options, c *localcluster.Cluster, page string, hasSource
 	}
 	if o.allRun(useBook) {
 		s.say(runningBook)
+	}
+	if o.allRun(useLatest) {
+		s.say(runningLatest, walk.TodayTag)
 	}
 	if !hasSources {
 		s.say(noSources)

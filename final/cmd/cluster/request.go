@@ -68,9 +68,16 @@ type request struct {
 // parseRequest parses a line such as "put a 1". It rejects anything that it does not fully understand, because
 // guessing could change a key in a way that the user did not intend. Errors are in the given language.
 func parseRequest(line string, in lang.Language) (request, error) {
+	if strings.HasPrefix(line, "txn ") { // its condition does not consist of words
+		return parseTxn(line, in)
+	}
+
 	var r request
 	words, err := console.SplitWords(line)
 	if err != nil {
+		if _, err := console.SplitWords(strings.ReplaceAll(line, `\`, `\\`)); err == nil {
+			return r, errors.New(badEscape.In(in))
+		}
 		return r, errors.New(openQuote.In(in))
 	}
 
@@ -104,7 +111,12 @@ func parseRequest(line string, in lang.Language) (request, error) {
 
 // txnPattern captures the condition and the two requests of a transaction. etcdctl reads these from several lines,
 // but the console has only one.
-var txnPattern = regexp.MustCompile(`^txn +if +(\w+\("[^"]*"\) +\S+ +"[^"]*") +then +(.+?)(?: +else +(.+))?$`)
+// The first request takes each quoted word as a whole, so that an "else" within quotes does not end it.
+var txnPattern = regexp.MustCompile(`^txn +if +(\w+\(` + quoted + `\) +\S+ +` + quoted + `) +` +
+	`then +((?: ` + quoted + `| '[^']*'|.)+?)(?: +else +(.+))?$`)
+
+// quoted is a regular expression for text in double quotes.
+const quoted = `"(?:[^"\\]|\\.)*"`
 
 // parseTxn is like parseRequest, for a line that begins with txn.
 func parseTxn(line string, in lang.Language) (request, error) {
@@ -235,7 +247,9 @@ func (r *request) call(ctx context.Context, client *clientv3.Client, out io.Writ
 		if err != nil {
 			return 0, err
 		}
-		return response.Header.GetRevision(), printer.Rows([][]string{console.StatusRow(endpoint, response)})
+		err = printer.Rows([][]string{console.StatusRow(endpoint, response)})
+		fmt.Fprintf(out, appliedTerm.In(in), response.RaftTerm)
+		return response.Header.GetRevision(), err
 	case "lease grant":
 		response, err := client.Grant(ctx, r.ttl)
 		if err != nil {

@@ -44,12 +44,12 @@ func describe(m moment, index, term uint64, in lang.Language) sentence {
 	switch {
 	case m.Leader == "" && present < majority:
 		s.Why, s.Walk = say(noMajority, majority, count), "2.3"
+	case deposed >= 0:
+		s.Why, s.Walk = say(stillBelieves, missing[deposed].Name), "2.3"
 	case m.Leader == "":
 		s.Why, s.Walk = say(electing), "2.1"
 	case count == 1:
 		s.Why = say(alone)
-	case deposed >= 0:
-		s.Why, s.Walk = say(stillBelieves, missing[deposed].Name), "2.3"
 	case candidate >= 0:
 		s.Why += say(asksForVotes, missing[candidate].Name, missing[candidate].Term)
 		s.Walk = "2.5.3"
@@ -86,14 +86,14 @@ var (
 	leads      = lang.Text{EN: "%s leads term %d.", ZH: "%s是任期%d的Leader。"}
 	noneLeads  = lang.Text{EN: "There is no leader.", ZH: "現在沒有Leader。"}
 	isDown     = lang.Text{EN: " %s is down.", ZH: "%s沒有在執行。"}
-	isSilent   = lang.Text{EN: " %s is not responding yet.", ZH: "%s還沒有回應。"}
+	isSilent   = lang.Text{EN: " %s is not responding.", ZH: "%s沒有回應。"}
 	isCut      = lang.Text{EN: " %s is cut off.", ZH: "%s已斷線。"}
 	isBehind   = lang.Text{EN: " %s is cut off and %d entries behind.", ZH: "%s已斷線，落後%d個條目。"}
-	areMissing = lang.Text{EN: " Down or cut off: %d of %d members.", ZH: "有%d個成員（共%d個）已停止或斷線。"}
+	areMissing = lang.Text{EN: " Unavailable: %d of %d members.", ZH: "有%d個成員（共%d個）不可用。"}
 
 	allIsWell = lang.Text{
-		EN: "The leader's heartbeats (slowed down here) keep resetting the election timers, drawn as arcs. A write is committed once %d of %d have it on disk.",
-		ZH: "Leader的心跳（圖中已放慢）不斷重設其他成員的選舉計時器，也就是外圈的弧線。只要有%d個成員（共%d個）寫入磁碟，寫入就已提交。",
+		EN: "The leader's heartbeats (slowed down here) keep resetting the election timers (arcs, where known). A write is committed once %d of %d have it on disk.",
+		ZH: "Leader的心跳（圖中已放慢）不斷重設其他成員的選舉計時器（如有上報，畫成外圈的弧線）。只要有%d個成員（共%d個）寫入磁碟，寫入就已提交。",
 	}
 	isSafe = lang.Text{
 		EN: "Entry %d is on the disks of %d of %d members. Kill the leader, and see whether the entry survives.",
@@ -108,8 +108,8 @@ var (
 		ZH: "只有一個成員時，它自己就是多數：寫入磁碟就是提交。",
 	}
 	writesContinue = lang.Text{
-		EN: "%d of %d are a majority, so writes continue.",
-		ZH: "還有%d個成員（共%d個），仍是多數，所以可以繼續寫入。",
+		EN: "%d of %d are a majority, so the leader can still commit.",
+		ZH: "還有%d個成員（共%d個），仍是多數，所以Leader還能提交條目。",
 	}
 	asksForVotes = lang.Text{
 		EN: " %s keeps asking for votes, and has reached term %d.",

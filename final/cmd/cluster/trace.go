@@ -43,6 +43,7 @@ type requestTrace struct {
 	typed    string    // the request as the user typed it
 	hops     []hop.Hop // the steps that it took, beginning in the client
 	untraced []string  // the members that were running but did not report their steps
+	members  int       // the size of the cluster at that time
 }
 
 // at returns the time at which the request was sent, in milliseconds since 1970. The web page uses this time to

@@ -27,6 +27,11 @@ const releaseHint = "pass -use book to run the book's etcd 3.3.8"
 var versionNumber = regexp.MustCompile(`^v?\d[\d.]*$`)
 
 var (
+	runningLatest = lang.Text{
+		EN: "The members run today's etcd, %s. It does not report its log, its keys or the steps of a request. " +
+			"Only a cluster started with -use book can record which lines run.",
+		ZH: "各成員執行的是新版etcd %s。它不會上報日誌、鍵和請求的步驟。只有用-use book啟動的叢集，才能記錄執行了哪些行。",
+	}
 	runningBook = lang.Text{EN: "The members run the book's etcd, 3.3.8.", ZH: "各成員執行的是書中的etcd 3.3.8。"}
 	building    = lang.Text{EN: "Building %s. The first time takes a few minutes.", ZH: "正在編譯%s，第一次需要幾分鐘。"}
 	cannotBuild = lang.Text{

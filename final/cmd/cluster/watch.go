@@ -120,9 +120,8 @@ func connected(all []memberStatus) []memberStatus {
 // the screen once.
 type changes struct {
 	screen   *screen
-	leader   string // the current leader, or "" if there is none
-	term     uint64
-	since    time.Time // when a leader was last seen, or first found to be missing
+	term     uint64    // the term of the last leader
+	since    time.Time // when a leader was last seen
 	reported bool      // whether the lack of a leader has been announced
 
 	// These maps are indexed by member name.
@@ -142,16 +141,11 @@ func newChanges(s *screen) *changes {
 
 // update announces any changes since the last poll, given the members' responses to the current one.
 func (c *changes) update(responses []memberStatus, now time.Time) {
+	responses = connected(responses)
 	leader, term := leaderOf(responses)
 	switch {
-	case leader != "" && (leader != c.leader || term != c.term):
-		c.reportLeader(leader, term, now)
 	case leader != "":
-		c.since = now
-	case c.leader != "":
-		c.leader = ""
-		c.since = now
-		c.reported = false
+		c.reportLeader(leader, term, now)
 	case !c.reported && !c.since.IsZero() && now.Sub(c.since) > noLeaderDelay:
 		c.reported = true
 		c.screen.say(noLeader, clusterSize(responses)/2+1, clusterSize(responses))
@@ -162,13 +156,16 @@ func (c *changes) update(responses []memberStatus, now time.Time) {
 	}
 }
 
+// reportLeader announces a leader, unless the user already knows about it. A leader that has kept its term is not
+// new, even if some polls have found it without a majority.
 func (c *changes) reportLeader(leader string, term uint64, now time.Time) {
-	if c.since.IsZero() {
+	switch {
+	case c.since.IsZero() || term == c.term && c.reported:
 		c.screen.say(firstLeader, leader, term)
-	} else {
+	case term != c.term:
 		c.screen.say(newLeader, leader, term, max(0, now.Sub(c.since)).Seconds())
 	}
-	c.leader, c.term = leader, term
+	c.term, c.reported = term, false
 	c.since = now
 }
 

@@ -42,7 +42,7 @@ func members(term uint64, follows ...int) (answers []memberStatus) {
 func TestEachChangeIsReportedOnce(t *testing.T) {
 	for language, want := range map[lang.Language]string{
 		lang.English: `m1 is the leader (term 2).
-m3 is the new leader (term 3), after 1.5 s without one.
+m3 is the new leader (term 3), after at most 2.5 s without one.
 m1 is back in the cluster.
 There is no leader, so nothing can be written. At least 2 of 3 members must be
 running and connected.
@@ -50,7 +50,7 @@ m2 exited unexpectedly. Its log ends with:
 m2 | disk full
 `,
 		lang.Traditional: `m1是Leader（任期2）。
-m3成為新的Leader（任期3），之前有1.5秒沒有Leader。
+m3成為新的Leader（任期3），之前最多有2.5秒沒有Leader。
 m1回到叢集了。
 現在沒有Leader，無法寫入。至少要有2個成員（共3個）在執行，而且互相連線。
 m2意外結束。它最後輸出的幾行：
@@ -93,7 +93,7 @@ func TestLeaderlessTimeStartsWhenTheOldLeaderWasLastSeen(t *testing.T) {
 	v.update(members(2, 1, 1, 1), time.Unix(0, 0))
 	v.update(members(2, 1, 1, 1), time.Unix(60, 0))
 	v.update(members(3, 2, 2, 2), time.Unix(61, 0))
-	require.Contains(t, out.String(), "m2 is the new leader (term 3), after 1.0 s without one.")
+	require.Contains(t, out.String(), "m2 is the new leader (term 3), after at most 1.0 s without one.")
 }
 
 // leaderOf names a member only if a majority of all members follow it, and otherwise returns "". In the last

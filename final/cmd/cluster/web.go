@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"os"
 	"strconv"
 	"strings"
 	"time"
@@ -14,6 +15,7 @@ import (
 	"insideetcd/final/cmd/cluster/inside"
 	"insideetcd/final/course/companion"
 	"insideetcd/final/course/companion/game"
+	"insideetcd/final/course/walk"
 )
 
 // servePages starts serving the companion web site, opens it if -open was given, and returns its URL. It completes
@@ -113,6 +115,9 @@ type view struct {
 	Strip    strip    `json:"strip"`
 
 	IsRecording bool `json:"isRecording"` // see lineRecorder
+
+	Program string `json:"program"` // a sentence about the members' program, or ""
+	PID     int    `json:"pid"`     // of this process, by which a page notices that the cluster has been restarted
 }
 
 // moment responds with a [view] of the cluster at the time given by the query parameter "at", or with the newest
@@ -131,6 +136,10 @@ func (h web) moment(w http.ResponseWriter, r *http.Request) {
 
 	in := languageOf(r)
 	entry := madeBy(h.past.traceAt(timeOf(r, "traceID")).hops)
+	program := ""
+	if h.isLatest {
+		program = fmt.Sprintf(runningLatest.In(in), walk.TodayTag)
+	}
 	respond(w, view{
 		moment:   m,
 		Sentence: describe(m, entry.Index, entry.Term, in),
@@ -138,6 +147,8 @@ func (h web) moment(w http.ResponseWriter, r *http.Request) {
 		Strip:    newStrip(all, in),
 
 		IsRecording: h.lines != nil && h.lines.isRecording.Load(),
+		Program:     program,
+		PID:         os.Getpid(),
 	})
 }
 
@@ -187,7 +198,7 @@ func (h web) waterfall(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
-	diagram := newTimeline(t.hops, clusterSize(statuses(r.Context(), h.cluster)), t.untraced, in)
+	diagram := newTimeline(t.hops, t.members, t.untraced, in)
 	respond(w, waterfall{timeline: diagram, At: t.at(), Typed: t.typed})
 }
 
@@ -197,8 +208,8 @@ var (
 		ZH: "這裡的請求最多%d個位元組。更長的請求請用etcdctl送出。",
 	}
 	forgotten = lang.Text{
-		EN: "This cluster no longer remembers that request. It keeps only the last %d.",
-		ZH: "這個叢集不記得那個請求。它只保留最近%d個。",
+		EN: "This cluster no longer remembers that request. It keeps only the last %d, and none from before a restart.",
+		ZH: "這個叢集不記得那個請求。它只保留最近%d個，重新啟動後也不再保留。",
 	}
 )
 

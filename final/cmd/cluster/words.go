@@ -109,8 +109,8 @@ In scripts (on Windows, write curl.exe):
 
 	firstLeader = lang.Text{EN: "%s is the leader (term %d).", ZH: "%s是Leader（任期%d）。"}
 	newLeader   = lang.Text{
-		EN: "%s is the new leader (term %d), after %.1f s without one.",
-		ZH: "%s成為新的Leader（任期%d），之前有%.1f秒沒有Leader。",
+		EN: "%s is the new leader (term %d), after at most %.1f s without one.",
+		ZH: "%s成為新的Leader（任期%d），之前最多有%.1f秒沒有Leader。",
 	}
 	noLeader = lang.Text{
 		EN: "There is no leader, so nothing can be written. At least %d of %d members must be running and connected.",
@@ -119,6 +119,8 @@ In scripts (on Windows, write curl.exe):
 	endedItself = lang.Text{EN: "%s exited unexpectedly. Its log ends with:", ZH: "%s意外結束。它最後輸出的幾行："}
 	isBack      = lang.Text{EN: "%s is back in the cluster.", ZH: "%s回到叢集了。"}
 	notRunning  = lang.Text{EN: "%s is not running.", ZH: "%s沒有在執行。"}
+	notCut      = lang.Text{EN: "%s is not disconnected.", ZH: "%s沒有斷線。"}
+	hasNoPeers  = lang.Text{EN: "%s has no other members to be disconnected from.", ZH: "%s沒有可以斷開的連線：叢集只有一個成員。"}
 
 	wasRemoved = lang.Text{
 		EN: "%s was removed from the cluster, and no longer counts toward the majority. To get it back, start a new cluster.",
@@ -144,13 +146,18 @@ In scripts (on Windows, write curl.exe):
 	}
 	badTxn = lang.Text{
 		EN: "Not sent: a transaction has one condition here (mod, create, ver, val or lease), " +
-			"and each request is a put, get or del. Usage: txn %s",
-		ZH: "請求沒有送出：控制台的交易只能有一個條件（mod、create、ver、val或lease），請求只能是put、get或del。用法：txn %s",
+			`with two texts in double quotes, in which a backslash is written \\. ` +
+			"Each request is a put, get or del. Usage: txn %s",
+		ZH: "請求沒有送出：控制台的交易只能有一個條件（mod、create、ver、val或lease），其中的鍵和值要加雙引號，反斜線要寫成\\\\；請求只能是put、get或del。用法：txn %s",
 	}
 	openQuote = lang.Text{EN: "Not sent: a quote is not closed.", ZH: "請求沒有送出：引號沒有成對。"}
-	notSent   = lang.Text{
-		EN: "Not sent: there is no leader. Reads and writes need %d of %d members to be running and connected, so restart or reconnect one.",
-		ZH: "請求沒有送出：現在沒有Leader。讀寫需要%d個成員（共%d個）在執行，而且互相連線。請先啟動成員或恢復連線。",
+	badEscape = lang.Text{
+		EN: `Not sent: within double quotes, a backslash begins an escape such as \n. Write \\, or use single quotes.`,
+		ZH: `請求沒有送出：雙引號裡的反斜線是轉義字元，例如\n。要輸入反斜線，請寫成\\，或者改用單引號。`,
+	}
+	notSent = lang.Text{
+		EN: "Not sent: there is no leader. Reads and writes need %d of %d members to be running and connected. Restart or reconnect any that are not.",
+		ZH: "請求沒有送出：現在沒有Leader。讀寫需要%d個成員（共%d個）在執行，而且互相連線。如果有成員停止或斷線，先恢復它們。",
 	}
 	timedOut = lang.Text{
 		EN: "%s did not respond within %.0f seconds. If the request was a write, it may still take effect.",
@@ -163,6 +170,11 @@ In scripts (on Windows, write curl.exe):
 	}
 	noKeys   = lang.Text{EN: "No key was found.", ZH: "沒有找到任何鍵。"}
 	moreKeys = lang.Text{EN: "Only the first %d of %d keys are shown.\n", ZH: "只顯示前%d個鍵（共%d個）。\n"}
+
+	appliedTerm = lang.Text{
+		EN: "Term %d: etcd reports the term of the last entry that a member has applied.\nIts current term can be higher.\n",
+		ZH: "任期%d：etcd報告的是成員最後套用的條目的任期，成員當前的任期可能更高。\n",
+	}
 
 	watchBegins    = lang.Text{EN: "Watching for changes, starting at revision %d.", ZH: "從revision %d開始watch。"}
 	watchEnded     = lang.Text{EN: "The watch has ended: %v", ZH: "watch已經結束：%v"}
@@ -180,13 +192,11 @@ In scripts (on Windows, write curl.exe):
 		EN: "The path of one request (%s). Each time is measured from the previous line:",
 		ZH: "一個請求（%s）在叢集中的每一步。時間是與前一步的間隔：",
 	}
-	notTraced = lang.Text{
-		EN: "%s is not reporting its steps. Either it is a different etcd, or it is already being traced.",
-		ZH: "沒有%s的步驟：它是另一種etcd程式，或是已經在追蹤中。",
-	}
-	noTrace = lang.Text{
-		EN: "The request was not traced. Either the member is a different etcd, or it is already being traced.",
-		ZH: "無法追蹤這個請求：該成員是另一種etcd程式，或是正在追蹤別的請求。",
+	notTraced = lang.Text{EN: "%s did not report its steps.", ZH: "%s沒有上報它的步驟。"}
+	noTrace   = lang.Text{
+		EN: "The request was not traced. Only this project's members report steps, for one request at a time, " +
+			"and not for member list or endpoint status.",
+		ZH: "沒有追蹤這個請求。只有本專案的成員會上報步驟，一次只能追蹤一個請求，而且不包括member list和endpoint status。",
 	}
 )
 

@@ -233,7 +233,7 @@ func nameOf(r *pb.InternalRaftRequest) (name string) {
 const maxTextBytes = 80
 
 // Printable returns the beginning of data as text. It escapes any byte that is not part of a printable
-// character, for example as \xff.
+// character or a space, for example as \xff.
 func Printable(data []byte) string { return PrintableUpTo(data, maxTextBytes) }
 
 // PrintableUpTo is like [Printable], but truncates the text after about limit bytes.
@@ -241,7 +241,7 @@ func PrintableUpTo(data []byte, limit int) string {
 	var text strings.Builder
 	for len(data) > 0 && text.Len() < limit {
 		r, size := utf8.DecodeRune(data)
-		if r != utf8.RuneError && unicode.IsPrint(r) {
+		if r != utf8.RuneError && unicode.IsGraphic(r) {
 			text.WriteRune(r)
 		} else {
 			fmt.Fprintf(&text, `\x%02x`, data[0])
