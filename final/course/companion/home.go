@@ -62,19 +62,19 @@ var mapWords = map[string]lang.Text{
 
 	"server":     {EN: "The server", ZH: "服務端"},
 	"serverDoes": {EN: "holds back the response", ZH: "先讓請求等著"},
-	"serverNow":  {EN: "It reaches {leader}, the leader of the cluster.", ZH: "請求到達叢集的Leader（領導者）{leader}。"},
+	"serverNow":  {EN: "It reaches {member}, the leader of the cluster.", ZH: "請求到達叢集的Leader（領導者）{member}。"},
 
 	"log":     {EN: "The log", ZH: "Raft日誌"},
 	"logDoes": {EN: "puts the writes in order", ZH: "給所有寫入排好順序"},
-	"logNow":  {EN: "{leader} adds it to its log of writes.", ZH: "{leader}把它追加到日誌末尾。"},
+	"logNow":  {EN: "{member} adds it to its log of writes.", ZH: "{member}把它追加到日誌末尾。"},
 
 	"network":     {EN: "The network", ZH: "網路層"},
 	"networkDoes": {EN: "copies it to the followers", ZH: "把副本發給每個Follower"},
-	"networkNow":  {EN: "The other servers each get a copy.", ZH: "其他節點各收到一份副本。"},
+	"networkNow":  {EN: "Each server that it can reach gets a copy.", ZH: "連得上的節點各收到一份副本。"},
 
 	"disk":     {EN: "The disk", ZH: "磁碟"},
 	"diskDoes": {EN: "survives a power failure", ZH: "斷電也不會丟"},
-	"diskNow":  {EN: "The servers save it to their disks, each at its own pace.", ZH: "各節點把它寫入自己的磁碟，有快有慢。"},
+	"diskNow":  {EN: "Each copy is saved to disk, at its own pace.", ZH: "每份副本各自寫入磁碟，有快有慢。"},
 
 	"majority":     {EN: "Raft", ZH: "Raft協議"},
 	"majorityDoes": {EN: "waits for a majority", ZH: "等待多數節點確認"},
@@ -91,23 +91,23 @@ var mapWords = map[string]lang.Text{
 	// These are the other sentences above the map.
 	"invite":   {EN: "Press Send to write to your cluster.", ZH: "點「發送」，向你的叢集寫入一個值。"},
 	"waiting":  {EN: "Waiting for the cluster…", ZH: "正在等待叢集……"},
-	"electing": {EN: "The leader is dead. The others will notice, and hold an election.", ZH: "Leader當機了。其餘節點很快會察覺，並發起選舉。"},
+	"electing": {EN: "The leader is dead. It takes a majority to elect a new one.", ZH: "Leader當機了。要有多數節點投票，才能選出新的Leader。"},
 	"elected":  {EN: "{leader} has won the election, and has its own copy.", ZH: "{leader}當選為新的Leader，它有自己的那份副本。"},
 	"reading":  {EN: "The client asks {leader} for the key.", ZH: "客戶端向{leader}讀取這個鍵。"},
 	"checking": {EN: "{leader} first checks with a majority that it is still the leader.", ZH: "{leader}先向多數節點確認自己仍是Leader，然後才讀。"},
 	"survived": {EN: "The write survived the crash. The lessons explain how.", ZH: "資料還在！這些課講的就是其中的原理。"},
-	"changed":  {EN: "Another client has changed the key in the meantime.", ZH: "在此期間，別的客戶端修改了這個鍵。"},
+	"changed":  {EN: "The key has been changed or deleted since your write.", ZH: "在你寫入之後，這個鍵被修改或刪除了。"},
 	"noLeader": {EN: "The cluster has no leader, so it cannot accept writes.", ZH: "叢集現在沒有Leader，無法接受寫入。"},
-	"failed":   {EN: "That did not work.", ZH: "這次沒有成功。"},
+	"failed":   {EN: "That ended with an error.", ZH: "這次操作出錯了。"},
 
 	// These notes appear below the sentence.
 	"yours":     {EN: "These are real servers, running on your machine.", ZH: "圖中的節點都是真實的，就跑在你的機器上。"},
 	"recorded":  {EN: "This is a recording. For a cluster of your own: go run ./final/cmd/cluster", ZH: "這是真實叢集的重播。啟動自己的叢集：go run ./final/cmd/cluster"},
 	"untraced":  {EN: "The steps inside {names} could not be traced, so they are not measured.", ZH: "無法追蹤{names}內部的步驟，所以這一部分不是實測的。"},
 	"newColor":  {EN: "The servers change their color with each election.", ZH: "每經過一次選舉，節點就換一種顏色。"},
-	"restarted": {EN: "The server that you killed has been restarted.", ZH: "剛才殺掉的節點已經重新啟動。"},
+	"restarted": {EN: "The server that you killed is running again.", ZH: "剛才殺掉的節點已經重新啟動。"},
 	"onlyPut":   {EN: "Type put KEY VALUE or get KEY. The page “Live cluster” accepts more commands.", ZH: "請輸入「put 鍵 值」或「get 鍵」。其他命令可以在「執行中的叢集」頁面使用。"},
-	"gone":      {EN: "The cluster is not responding. Start it again with go run ./final/cmd/cluster", ZH: "叢集沒有回應。請重新啟動它：go run ./final/cmd/cluster"},
+	"gone":      {EN: "The cluster is not responding. If you have stopped it, start it again with the same command and flags.", ZH: "叢集沒有回應。如果已經停止，用原來的命令和參數重新啟動它。"},
 
 	// These are the buttons and the labels.
 	"command":   {EN: "Command", ZH: "命令"},
@@ -116,6 +116,7 @@ var mapWords = map[string]lang.Text{
 	"back":      {EN: "‹ Step back", ZH: "‹ 上一步"},
 	"forward":   {EN: "Next ›", ZH: "下一步 ›"},
 	"notFound":  {EN: "no such key", ZH: "沒有這個鍵"},
+	"manyKeys":  {EN: "several keys; try it on the page “Live cluster”", ZH: "有多個鍵，可以到「執行中的叢集」頁面查看"},
 	"replay":    {EN: "Replay", ZH: "重播"},
 	"kill":      {EN: "Kill the leader", ZH: "殺掉Leader"},
 	"read":      {EN: "Read the key back", ZH: "讀取這個鍵"},

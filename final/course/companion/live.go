@@ -38,16 +38,16 @@ var liveWords = map[string]lang.Text{
 	"title": {EN: "Live cluster", ZH: "執行中的叢集"},
 	"gone":  {EN: "The cluster is not responding.", ZH: "叢集沒有回應。"},
 	"goneWhy": {
-		EN: "Start it again with go run ./final/cmd/cluster, and this page will continue.",
-		ZH: "請執行go run ./final/cmd/cluster重新啟動它，這個頁面就會繼續。",
+		EN: "If you have stopped it, start it again with the same command and flags.",
+		ZH: "如果已經停止，用原來的命令和參數重新啟動它。",
 	},
 	"noSources": {
 		EN: "The project's files were not found, so there are no walks and no code. Use -root to specify their folder.",
 		ZH: "找不到本專案的檔案，所以沒有導讀和程式碼。可以用-root指定專案的資料夾。",
 	},
 	"forgotten": {
-		EN: "The cluster remembers only the last minute, so this shows the present.",
-		ZH: "叢集只記得最近一分鐘，所以這裡顯示的是現在。",
+		EN: "The cluster has forgotten the moment that you asked for. It keeps only the last minute, and nothing from before a restart.",
+		ZH: "叢集不記得你要看的那個時刻。它只保留最近一分鐘，重新啟動後也不再保留。",
 	},
 	"recorded": {
 		EN: "This is a recording of three real members, in which the leader is killed and comes back. To break a cluster of your own, run go run ./final/cmd/cluster",
@@ -77,12 +77,12 @@ var liveWords = map[string]lang.Text{
 	"removed":       {EN: "removed", ZH: "已移除"},
 	"behind":        {EN: "%s behind", ZH: "落後%s個條目"},
 	"commit":        {EN: "Commit index %s. ", ZH: "已提交到索引%s。"},
-	"foreign":       {EN: "A different etcd does not expose its log.", ZH: "另一種etcd程式不提供日誌。"},
+	"foreign":       {EN: "It has not reported its log.", ZH: "它沒有上報日誌。"},
 	"locked": {
 		EN: "Authentication is enabled, so only root may look inside.",
 		ZH: "已啟用身分驗證：只有root可以查看內部。",
 	},
-	"unseen":    {EN: "No page was open at that time.", ZH: "當時沒有開啟頁面。"},
+	"unseen":    {EN: "No page was watching at that time.", ZH: "當時沒有頁面在觀察叢集。"},
 	"kill":      {EN: "Kill", ZH: "強制結束"},
 	"stop":      {EN: "Shut down", ZH: "正常停止"},
 	"restart":   {EN: "Start", ZH: "啟動"},
@@ -97,8 +97,8 @@ var liveWords = map[string]lang.Text{
 	"entryStarted": {EN: "started", ZH: "成員啟動"},
 	"entryVersion": {EN: "version", ZH: "叢集版本"},
 	"unused": {
-		EN: "Each row is a member's log. The cluster wrote these first entries itself, and yours will follow. Each election begins a new term (t1, t2), which has its own color.",
-		ZH: "每一排是一個成員的日誌。最前面的條目是叢集自己寫的，你的寫入會接在後面。每次選舉都會開始新的任期（t1、t2），各用一種顏色。",
+		EN: "Each row is a member's log. The cluster wrote these entries itself, and yours will follow. Each election begins a new term (t1, t2), in another color.",
+		ZH: "每一排是一個成員的日誌。這些條目是叢集自己寫的，你的寫入會接在後面。每次選舉都會開始新的任期（t1、t2），並換一種顏色。",
 	},
 
 	// The console.
@@ -118,12 +118,12 @@ var liveWords = map[string]lang.Text{
 	"experiments": {EN: "Three experiments", ZH: "三個實驗"},
 	"close":       {EN: "Close", ZH: "結束實驗"},
 	"notReady": {
-		EN: "They need three or more members, all running and connected.",
-		ZH: "需要至少三個成員，而且全部正常連線。",
+		EN: "Needs three or more members, all running and connected, without authentication.",
+		ZH: "需要至少三個成員，全部正常連線，而且沒有啟用認證。",
 	},
 	"unexpected": {
-		EN: "That was not the expected result, perhaps because of an election. Try the step again, or start over.",
-		ZH: "結果與預期不同，可能是剛好發生了選舉。請重試這一步，或重新開始實驗。",
+		EN: "That was not the expected result. Try the step again, or start over.",
+		ZH: "結果與預期不同。請重試這一步，或重新開始實驗。",
 	},
 
 	"forward": {EN: "Try a follower", ZH: "試試Follower"},
@@ -150,12 +150,12 @@ var liveWords = map[string]lang.Text{
 		ZH: "中斷Leader（%s）的連線，在它發現之前送一個put給它。等待時請留意它的日誌。",
 	},
 	"isolate1": {
-		EN: "The put got no OK. %s has the entry in its log, but cannot commit it without a majority. See what happens to that entry when you reconnect it.",
-		ZH: "put沒有得到OK。條目已寫進%s的日誌，但沒有多數成員確認，無法提交。恢復連線，看看這個條目會怎樣。",
+		EN: "The put got no OK. %s can add an entry to its log, but cannot commit it without a majority. See what happens to the put when you reconnect it.",
+		ZH: "put沒有得到OK。%s可以把條目寫進日誌，但沒有多數成員確認，就無法提交。恢復連線，看看這次put會怎樣。",
 	},
 	"isolate2": {
-		EN: "As %s catches up, the new leader's entries replace its uncommitted one. Now ask it for the key.",
-		ZH: "%s追上進度時，新Leader的條目會覆蓋那個未提交的條目。現在向它讀取這個鍵。",
+		EN: "As %s catches up, the new leader's entries replace any that it could not commit. Now ask it for the key.",
+		ZH: "%s追上進度時，新Leader的條目會覆蓋它未能提交的條目。現在向它讀取這個鍵。",
 	},
 	"isolate3": {
 		EN: "The key does not exist. The cluster was free to discard the put, because it never told you that the put had succeeded.",
@@ -196,23 +196,24 @@ var liveWords = map[string]lang.Text{
 	"path":        {EN: "The path of a request", ZH: "請求的路徑"},
 	"pathOfEntry": {EN: "The path of entry %s", ZH: "條目%s的路徑"},
 	"noPath": {
-		EN: "When a request succeeds, each of its steps appears here.",
-		ZH: "請求成功後，這裡會顯示它經過的每一步。",
+		EN: "The steps of a successful request appear here, if the members report them.",
+		ZH: "請求成功後，這裡會顯示各成員上報的步驟。",
 	},
 	"appends":  {EN: "appends and sends in parallel", ZH: "加入日誌，同時送出"},
-	"term":     {EN: "t2 means term 2. Each term has its own color.", ZH: "t2表示任期2，不同任期用不同的顏色。"},
+	"term":     {EN: "t2 means term 2. The color changes with the term.", ZH: "t2表示任期2，顏色隨任期變化。"},
 	"client":   {EN: "client", ZH: "客戶端"},
-	"untraced": {EN: "%s is not reporting its steps", ZH: "沒有%s的步驟"},
+	"untraced": {EN: "no steps from %s", ZH: "沒有%s的步驟"},
 	"previous": {EN: "Previous step", ZH: "上一步"},
 	"next":     {EN: "Next step", ZH: "下一步"},
 
 	// The keys.
 	"keys":   {EN: "Keys", ZH: "鍵"},
 	"asHas":  {EN: "by revision, on %s", ZH: "依revision排列，來自%s"},
+	"asHad":  {EN: "%s (%s), as last seen", ZH: "%s（%s）最後的資料"},
 	"untold": {EN: "No member is reporting its keys.", ZH: "沒有成員提供它的鍵。"},
 	"count": {
-		EN: "Keys in the store: %s. The most recently written ones are shown.",
-		ZH: "目前共有%s個鍵。這裡顯示最近寫入的幾個。",
+		EN: "Keys in the store: %s. At most a few are shown here.",
+		ZH: "目前共有%s個鍵。這裡最多顯示幾個。",
 	},
 	"deleted":   {EN: "deleted", ZH: "已刪除"},
 	"notShown":  {EN: "Revision %s is not among those shown.", ZH: "revision %s不在顯示的範圍內。"},

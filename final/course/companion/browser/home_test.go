@@ -224,3 +224,29 @@ func TestTheFrontDoorOffersToContinue(t *testing.T) {
 	b.waitFor(`$(".compact")`)
 	assert.Zero(t, b.overflow(), "with a long title on the button")
 }
+
+// hiddenOnTheMap lists what a reader cannot see: the marked station or the sentence if something covers it or it is
+// outside the window, and the part of the map that the buttons for stepping cover, unless they have a row of their own.
+const hiddenOnTheMap = `[$(".station:has(.marked) .title"), $(".sentence")].filter(e => {
+	const box = e.getBoundingClientRect();
+	return !document.elementFromPoint(box.x + 4, box.y + box.height / 2)?.closest(".station, .sentence")?.contains(e);
+}).map(e => e.textContent).concat(((bar, map) =>
+	bar.right <= map.left || bar.left <= map.left && bar.right >= map.right ? [] : ["the map, under the buttons"]
+)($(".stepper").getBoundingClientRect(), $(".stage").getBoundingClientRect()))`
+
+func TestEachStepOfTheMapIsVisibleOnAPhone(t *testing.T) {
+	b := newTab(t, pages)
+	for _, language := range []string{"en", "zh-CN"} {
+		for _, size := range [][2]int64{{390, 720}, {360, 640}, {844, 340}} {
+			b.resize(size[0], size[1])
+			b.open("/" + language + "/")
+			for step := range 7 {
+				b.click("#back")
+				problems := append(b.overlaps(".stage text:not(.terminal *)"), eval[[]string](b, hiddenOnTheMap)...)
+				assert.Empty(t, problems, "%s, %d, %d steps back", language, size, step+1)
+			}
+			assert.Zero(t, b.overflow())
+			assert.True(t, eval[bool](b, `$(".map input").scrollWidth <= $(".map input").clientWidth`), "the command fits")
+		}
+	}
+}

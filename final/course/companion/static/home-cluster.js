@@ -18,6 +18,7 @@ import { ask, poll } from "./live-ask.js";
  * @typedef {object} Write
  * @property {string} line The command as the reader typed it.
  * @property {string} key
+ * @property {string} quotedKey The key as it has to be typed in a command.
  * @property {string} value
  * @property {string} member The member that received the put.
  * @property {number} [index] The index of its log entry.
@@ -41,15 +42,16 @@ function statusOf(view) {
 }
 
 export const runningCluster = {
-  // watch repeatedly calls show with a Status, or with null if the cluster does not respond.
+  // watch repeatedly calls show with a Status, or with null if the cluster does not respond. The
+  // second argument is a number that changes when the cluster is restarted.
   watch(show) {
-    poll({}, view => show(view && statusOf(view)));
+    poll({}, view => show(view && statusOf(view), view?.pid));
   },
 
   // put sends a command to the leader, and returns the Write.
   async put(line, leader) {
-    const { member, key, value = "", traceID } = await run(line, leader);
-    const write = { line, key, value, member };
+    const { member, key, quotedKey, value = "", traceID } = await run(line, leader);
+    const write = { line, key, quotedKey, value, member };
     if (!traceID) return { ...write, hops: [], untraced: [member] };
 
     const response = await ask("timeline", { traceID });

@@ -259,15 +259,27 @@ function Legend({ box, say }) {
 
 // ---------- The stations ----------
 
+/**
+ * valueIn returns the value in the output of a get, or words that say why there is no single value.
+ * etcdctl prints each key on one line, and its value on the next.
+ *
+ * @param {string} output
+ * @param {(key: string) => string} say
+ */
+export function valueIn(output, say) {
+  const [, value = say("notFound"), nextKey] = output.split("\n");
+  return nextKey ? say("manyKeys") : value;
+}
+
 // Terminals draws the command and its response.
-function Terminals({ write, killed, read, reached, view }) {
+function Terminals({ write, killed, read, reached, view, say }) {
   const { client, result } = view.boxes;
   const command = read ? "get " + write.key : (write?.line ?? "");
   const left = client.left + 12;
   const maxWidth = 0.78 * client.width;
 
-  // etcdctl prints the key on one line, and its value on the next.
-  const response = killed ? read?.output?.split("\n")[1] : reached("result") && "OK";
+  const value = read?.output !== undefined && valueIn(read.output, say);
+  const response = killed ? value : reached("result") && "OK";
   const width = response && Math.min(maxWidth, widthOf(response) + 40);
   const entry = { x: left + width / 2, y: result.y + 10, width, text: response, look: "disk" };
 

@@ -11,8 +11,9 @@ import { $, recall } from "./page.js";
 import { Sized } from "./draw.js";
 import { recordedCluster, runningCluster } from "./home-cluster.js";
 import { layout } from "./home-layout.js";
-import { TheMap, stations } from "./home-map.js";
+import { TheMap, stations, valueIn } from "./home-map.js";
 import { Refusal } from "./live-ask.js";
+import { leaveToInputMethod, pressedOnce } from "./live-guards.js";
 import { move, prefersStill, stopMotion } from "./motion.js";
 import { linkTo } from "./server.js";
 
@@ -42,6 +43,7 @@ const beginning = {
 // older than latestStatus, because slow motion lags behind the real cluster.
 let state = { ...beginning, status: { leader: "", members: [] }, busy: false, skipping: false };
 let latestStatus;
+let clusterPID;
 
 // say returns the text for a key, with each {name} replaced by the value of that name.
 const say = (key, values) => words[key].replace(/{(\w+)}/g, (_, name) => values[name]);
@@ -64,7 +66,7 @@ async function show(change, pauseMillis = 550) {
 
   await move($(".stage"), () => {
     set(change);
-    if (state.busy) $(".stage .marked")?.scrollIntoView({ block: "nearest" });
+    if (state.busy) scrollToMarked();
   });
   if (prefersStill() || state.skipping) return;
   await new Promise(resolve => {
@@ -74,6 +76,9 @@ async function show(change, pauseMillis = 550) {
 }
 
 let endPause;
+
+/** @type {() => void} */
+const scrollToMarked = () => $(".stage .marked")?.scrollIntoView({ block: "nearest" });
 
 // skip jumps to the end of the action that is being shown.
 function skip() {
@@ -122,8 +127,7 @@ async function send() {
   if (!line.startsWith("get ")) throw new Refusal(say("onlyPut"));
 
   const output = await cluster.get(line, state.status.leader);
-  const value = output ? output.split("\n")[1] : say("notFound");
-  set({ reply: `${line} → ${value}` });
+  set({ reply: `${line} → ${valueIn(output, say)}` });
 }
 
 // route returns the stations that a write passes. A lone member has no use for the network.
@@ -151,7 +155,7 @@ async function killLeader() {
 
 async function readBack() {
   const { write, status, killed } = state;
-  const output = await cluster.get(`get -- ${JSON.stringify(write.key)}`, status.leader);
+  const output = await cluster.get(`get -- ${write.quotedKey}`, status.leader);
   const isIntact = output.endsWith(`\n${write.value}\n`);
 
   // Leave the cluster whole for whatever the reader tries next.
@@ -194,33 +198,39 @@ function currentSentence() {
   if (!status.leader && !busy && expectsLeader) return say("noLeader");
   if (problem) return say("failed");
   if (state.reply) return state.reply;
-  return say(sentence === "invite" && busy ? "waiting" : sentence, status);
+  return say(sentence === "invite" && busy ? "waiting" : sentence, { ...status, ...state.write });
 }
 
 function Note() {
-  const { write, read } = state;
+  const { write, killed, status } = state;
   const problem = latestStatus === null ? say("gone") : state.problem;
   if (problem) return html`<p class="fault" role="alert">${problem}</p>`;
 
+  const isBack = status.members.some(({ name, down }) => name === killed?.name && !down);
   let note = say("yours");
   if (!hasCluster) note = say("recorded");
-  else if (read?.output !== undefined) note = say("restarted");
+  else if (isBack) note = say("restarted");
   else if (state.sentence === "elected") note = say("newColor");
   else if (write?.untraced.length) note = say("untraced", { names: write.untraced.join(", ") });
   return html`<p>${note}</p>`;
 }
 
 function Prompt() {
-  if (state.busy) return html`<button id="skip" onclick=${skip}>${say("skip")}</button>`;
+  if (state.busy) {
+    return html`<button id="skip" onclick=${skip} ...${pressedOnce}>${say("skip")}</button>`;
+  }
 
   const next = nextAction();
   if (next) {
     const press = () => perform(next.action);
-    return html`<button id=${next.id} class="primary" onclick=${press}>${next.label}</button>`;
+    return html`<button id=${next.id} class="primary" onclick=${press} ...${pressedOnce}>
+      ${next.label}
+    </button>`;
   }
 
   const href = state.read && linkToLesson(1);
-  return href && html`<a id="begin" class="button primary" href=${href}>${say("begin")}</a>`;
+  const link = { href, ...pressedOnce };
+  return href && html`<a id="begin" class="button primary" ...${link}>${say("begin")}</a>`;
 }
 
 // Stepper lets readers go through the write again at their own pace.
@@ -230,7 +240,11 @@ function Stepper() {
   function drawButton(id, direction) {
     const station = route()[route().indexOf(state.station) + direction];
     const change = { station, sentence: station + "Now", reply: "", problem: "" };
-    const press = () => move($(".stage"), () => set(change), direction);
+    const update = () => {
+      set(change);
+      scrollToMarked();
+    };
+    const press = () => move($(".stage"), update, direction);
     return html`<button id=${id} disabled=${!station} onclick=${press}>${say(id)}</button>`;
   }
   return html`<div class="stepper push">${drawButton("back", -1)}${drawButton("forward", 1)}</div>`;
@@ -245,7 +259,12 @@ function Terminal({ box }) {
   const style = { left: box.left, top: box.top, width: box.width, height: box.height };
   const isReading = state.sentence === "reading" || state.sentence === "checking";
   return html`
-    <form style=${style} hidden=${isReading} onsubmit=${submit}>
+    <form
+      style=${style}
+      hidden=${isReading}
+      onsubmit=${submit}
+      onKeyDownCapture=${leaveToInputMethod}
+    >
       <span>$ etcdctl</span>
       <input
         aria-label=${say("command")}
@@ -306,7 +325,13 @@ function offerToContinue() {
 offerToContinue();
 $("#welcome").replaceChildren();
 set({});
-cluster.watch(status => {
+cluster.watch((status, pid) => {
+  // A restarted cluster may be empty, so what the map says about the write may not hold for it.
+  clusterPID ??= pid;
+  if (pid && pid !== clusterPID && !state.busy) {
+    clusterPID = pid;
+    set(beginning);
+  }
   latestStatus = status;
   catchUp();
 });

@@ -8,6 +8,7 @@
 
 import { html, useLayoutEffect, useRef } from "./vendor/preact-htm.js";
 import { ask, Refusal } from "./live-ask.js";
+import { leaveToInputMethod } from "./live-guards.js";
 import { messageOf, say } from "./live-parts.js";
 
 /**
@@ -180,7 +181,7 @@ function Prompt({ input, state, change }) {
   }
 
   return html`
-    <form onsubmit=${submit} aria-busy=${sending}>
+    <form onsubmit=${submit} onKeyDownCapture=${leaveToInputMethod} aria-busy=${sending}>
       <select
         aria-label=${say("target")}
         title=${say("target")}

@@ -6,6 +6,7 @@ import { html, useEffect, useRef } from "./vendor/preact-htm.js";
 import { $ } from "./page.js";
 import { Ring } from "./ring.js";
 import { noRequest, runCommand } from "./live-console.js";
+import { pressedOnce } from "./live-guards.js";
 import { say, Walk } from "./live-parts.js";
 
 /**
@@ -14,7 +15,8 @@ import { say, Walk } from "./live-parts.js";
  *
  * @typedef {object} Step
  * @property {string} [action] What to do to the subject first.
- * @property {string} [command] A command to send to the subject.
+ * @property {string} [command] A command to send to the subject. Each # in it stands for a number
+ *   that differs from run to run, so that a key can be one that does not exist yet.
  * @property {boolean} [toLeader] Whether to send the command to the leader instead.
  * @property {?string} [output] The output that the next text relies on, or null for a failure.
  */
@@ -29,9 +31,9 @@ const experiments = {
     walk: "2.3",
     steps: [
       // These are one step because a leader steps down within two seconds of being cut off.
-      { action: "partition", command: "put doomed 1", output: null },
+      { action: "partition", command: "put doomed# 1", output: null },
       { action: "heal" },
-      { command: "get doomed", output: "" },
+      { command: "get doomed#", output: "" },
     ],
   },
   stale: {
@@ -48,23 +50,24 @@ const experiments = {
 };
 
 // isReady reports whether the cluster is healthy, and large enough to do without one member.
-function isReady({ members, leader }) {
+function isReady({ members, leader, locked }) {
+  const current = members.filter(member => member.state !== "removed");
   const isHealthy = member => !member.cut && member.follows === leader;
-  return Boolean(leader) && members.length >= 3 && members.every(isHealthy);
+  return Boolean(leader) && !locked && current.length >= 3 && current.every(isHealthy);
 }
 
 // subjectOf picks the subject for the named experiment, and returns that member's name. It picks
 // the leader or a follower, whichever the experiment needs.
 function subjectOf(name, { members, leader }) {
   if (experiments[name].role === "leader") return leader;
-  return members.findLast(member => member.name !== leader).name;
+  return members.findLast(member => member.name !== leader && member.follows === leader).name;
 }
 
 // Experiments lists the experiments, each with a sketch and a button that starts it.
 export function Experiments({ view, change }) {
   function start(name) {
-    const subject = subjectOf(name, view);
-    change({ experiment: { name, subject, position: 0 }, member: subject, at: null });
+    const number = Math.max(...view.members.map(member => member.commit));
+    change({ experiment: { name, number, position: 0 }, member: subjectOf(name, view), at: null });
   }
 
   const drawChoice = name => html`
@@ -113,11 +116,16 @@ function Sketch({ role, steps }) {
 // Guide explains the current step of the running experiment, and has a button that performs it. If
 // the step's command does not print the expected output, Guide says so and stays at that step.
 export function Guide({ state, change, onAct }) {
-  const { experiment } = state;
-  const { name, subject, position, isRunning, isUnexpected } = experiment;
+  const { experiment, view } = state;
+  const { name, number, position, isRunning, isUnexpected } = experiment;
   const { steps, walk } = experiments[name];
   const step = steps[position];
-  const isBusy = Boolean(isRunning || state.sending);
+  const command = step?.command?.replace("#", number);
+
+  // Until the first step is taken, the members can still fail or change their roles.
+  const subject = experiment.subject ?? (isReady(view) && subjectOf(name, view));
+  const isBusy = Boolean(isRunning || state.sending || !subject);
+  const text = isUnexpected ? "unexpected" : name + position;
   const guide = useRef();
 
   useEffect(() => {
@@ -128,34 +136,33 @@ export function Guide({ state, change, onAct }) {
   async function perform() {
     // Move the focus off the button, so that holding a key down cannot perform the next step too.
     guide.current.focus();
-    const running = { ...experiment, isRunning: true };
-    change({ ...noRequest, experiment: running });
+    const running = { ...experiment, subject, isRunning: true };
+    change({ ...noRequest, experiment: running, member: subject });
 
     if (step.action) await onAct(subject, step.action);
     const member = step.toLeader ? null : subject;
-    const output = step.command && (await runCommand(step.command, member, change));
+    const output = command && (await runCommand(command, member, change));
 
     const next =
       output === step.output
-        ? { name, subject, position: position + 1 }
+        ? { name, number, subject, position: position + 1 }
         : { ...experiment, isUnexpected: true };
     // The reader may have closed the experiment in the meantime.
     change(latest => (latest.experiment === running ? { experiment: next } : {}));
   }
 
   const close = () => change({ ...noRequest, experiment: null, member: null });
-  const action = step?.action && `${say(step.action)} ${subject}`;
+  const action = subject && step?.action && `${say(step.action)} ${subject}`;
 
   return html`
-    <div class="guide" tabindex="-1" ref=${guide} data-position=${position}>
+    <div class="guide" tabindex="-1" ref=${guide} data-position=${position} ...${pressedOnce}>
       <p aria-live="polite">
-        ${say(isUnexpected ? "unexpected" : name + position, subject)}${" "}
-        ${!step && html`<${Walk} id=${walk} />`}
+        ${say(subject ? text : "notReady", subject)}${" "} ${!step && html`<${Walk} id=${walk} />`}
       </p>
       ${step &&
       html`
         <button class="primary" disabled=${isBusy} onclick=${perform}>
-          ${[action, step.command].filter(Boolean).join(" → ")}
+          ${[action, command].filter(Boolean).join(" → ")}
         </button>
       `}
       <button onclick=${close}>${say("close")}</button>

@@ -3,6 +3,7 @@
 
 import { html } from "./vendor/preact-htm.js";
 import { fit, pressable, range, Sized } from "./draw.js";
+import { isDown, roleOf } from "./live-members.js";
 import { say, Walk } from "./live-parts.js";
 
 /**
@@ -49,7 +50,7 @@ export function Keys({ view, isPast, chosen, made, onChoose }) {
     html`<${Revisions} ...${{ keyspace, width, height, isChosen, onChoose }} />`;
   return html`
     <figure class="keyspace">
-      <h2>${say("keys")} ${keyspace && html`<span>${say("asHas", member.name)}</span>`}</h2>
+      <h2>${say("keys")} ${keyspace && html`<${Source} member=${member} />`}</h2>
       ${keyspace
         ? html`
             <${Sized} class="room">${draw}<//>
@@ -61,6 +62,16 @@ export function Keys({ view, isPast, chosen, made, onChoose }) {
         : html`<p class="empty">${whyEmpty(view, isPast)}</p>`}
     </figure>
   `;
+}
+
+/**
+ * Source says whose keys are drawn. Those of a member that is down may be out of date.
+ *
+ * @param {{member: import("./live-members.js").Member}} props
+ */
+function Source({ member }) {
+  if (!isDown(member)) return html`<span>${say("asHas", member.name)}</span>`;
+  return html`<span class="fault">${say("asHad", member.name, roleOf(member))}</span>`;
 }
 
 // memberToShow returns the member whose keys are drawn. It prefers the chosen member, then the

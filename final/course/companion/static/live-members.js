@@ -7,6 +7,7 @@ import { fit, hue, Sized } from "./draw.js";
 import { Logs, logsHeadingHeight, tickWidth } from "./logs.js";
 import { Ring } from "./ring.js";
 import { prefersStill } from "./motion.js";
+import { pressedOnce } from "./live-guards.js";
 import { isBook, roleShape, say } from "./live-parts.js";
 
 /**
@@ -41,8 +42,8 @@ const ownEntries = new Map([
   ["v2 put /0/version", "entryVersion"],
 ]);
 
-const isDown = member => roleShape(member.role) === "down";
-const roleOf = member => say(member.role === "down" ? member.state : member.role);
+export const isDown = member => roleShape(member.role) === "down";
+export const roleOf = member => say(member.role === "down" ? member.state : member.role);
 const labelOf = member => `${member.name} t${member.term} ${roleOf(member)}`;
 const lastIndexOf = ({ inside }) => inside?.entries.at(-1)?.index ?? inside?.snapshot ?? 0;
 const highestIndex = view => Math.max(...view.members.map(lastIndexOf));
@@ -65,7 +66,7 @@ export function Members({ view, index, chosen, isMoving, onChoose, onAct }) {
   const { members } = view;
   const { rowHeight, height, ringWidth } = layout(members.length);
   const ring = { members, chosen, isMoving, width: ringWidth, height };
-  const isAlone = members.length === 1;
+  const isAlone = members.filter(member => member.state !== "removed").length === 1;
 
   const drawLogs = width => html`<${MemberLogs} ...${{ view, index, width, height, rowHeight }} />`;
   const drawButtons = member =>
@@ -251,14 +252,10 @@ function Remark({ member, view, y, width }) {
 }
 
 // Faults draws the buttons of a member. A button that has been pressed turns into its opposite in
-// the same place, so holding Enter down must not press it again.
+// the same place, so a double click or a held Enter must not press it again.
 function Faults({ member, isChosen, isAlone, onAct }) {
   const isRunning = member.state === "running";
-  const shared = { name: member.name, onAct };
-
-  function ignoreRepeatedEnter(event) {
-    if (event.repeat && event.key === "Enter") event.preventDefault();
-  }
+  const shared = { name: member.name, onAct: member.state !== "removed" && onAct };
 
   return html`
     <div
@@ -268,7 +265,7 @@ function Faults({ member, isChosen, isAlone, onAct }) {
       tabindex="-1"
       aria-label=${labelOf(member)}
       aria-current=${isChosen || undefined}
-      onkeydown=${ignoreRepeatedEnter}
+      ...${pressedOnce}
     >
       <b>${member.name}</b>
       <${FaultButton} action=${isRunning ? "kill" : "restart"} ...${shared} />

@@ -214,6 +214,7 @@ function Live() {
       <${Sentence} view=${view} gone=${gone} />
       ${isSite && html`<p class="quiet">${say("recorded")}</p>`}
       ${isBook && html`<p id="book">${say("book")}</p>`}
+      ${view?.program && html`<p>${view.program}</p>`}
       ${!isSite &&
       !isBook &&
       traceID &&
