@@ -118,7 +118,7 @@ var liveWords = map[string]lang.Text{
 	"experiments": {EN: "Three experiments", ZH: "三個實驗"},
 	"close":       {EN: "Close", ZH: "結束實驗"},
 	"notReady": {
-		EN: "Needs three or more members, all running and connected, without authentication.",
+		EN: "Needs three or more members, all connected, and no authentication.",
 		ZH: "需要至少三個成員，全部正常連線，而且沒有啟用認證。",
 	},
 	"unexpected": {
