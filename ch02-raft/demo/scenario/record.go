@@ -37,6 +37,10 @@ const (
 const (
 	ticksAhead  = 30  // how long a cluster keeps running after the last act, by default
 	windowMoves = 240 // how many moves RecordUntil records
+
+	// overdueTicks is how long a request is shown as waiting in a cluster that runs on its own. Raft never
+	// responds to a request that it has lost, such as a write that the next leader overwrites.
+	overdueTicks = 20
 )
 
 // errEnough aborts a script command partway through, either because it is time to execute a command
@@ -79,6 +83,8 @@ type recorder struct {
 	acts    []Act  // the user's commands that have not been executed yet
 	command string // the command being played
 	until   int    // the move at which the recording ends, or 0 if that is not known yet
+	ticks   int    // how long the cluster has run on its own
+	sentAt  []int  // for each request, the value of ticks when it was sent
 }
 
 func (r *recorder) demo(s Demo) error {
@@ -128,6 +134,10 @@ func (r *recorder) act() error {
 // message takes one tick to arrive, so that several are in flight at the same time.
 func (r *recorder) keepRunning() error {
 	p := r.player
+	for range len(p.bench.History()) - len(r.sentAt) {
+		r.sentAt = append(r.sentAt, r.ticks)
+	}
+
 	hasEnd := r.until > 0 || len(r.acts) > 0
 	err := catch(func() {
 		for ticks := 0; !r.enough() && (hasEnd || ticks < ticksAhead); ticks++ {
@@ -143,6 +153,7 @@ func (r *recorder) keepRunning() error {
 
 			r.command = "run 1"
 			r.Next.Tick = true
+			r.ticks++
 			p.tickOnce(p.bench.Servers()...)
 		}
 	})
@@ -192,7 +203,7 @@ func (r *recorder) moved() {
 		r.Skip()
 		bench.Watch(nil) // the cluster runs much faster if it need not describe its events
 	} else {
-		r.Moved(r.command, bench.Frame())
+		r.Moved(r.command, r.frame())
 	}
 	if r.Next.Moves == skipped {
 		bench.Watch(r.player)
@@ -206,4 +217,17 @@ func (r *recorder) moved() {
 	if r.enough() {
 		Failf("%w", errEnough)
 	}
+}
+
+// frame returns the state of the cluster, in which overdue requests have an unknown outcome. The cluster
+// itself is not told, so a response that comes later is still shown, and the events keep the numbers by
+// which acts refer to messages.
+func (r *recorder) frame() sim.Frame {
+	frame := r.player.bench.Frame()
+	for i, sentAt := range r.sentAt {
+		if frame.History[i].Outcome == sim.Waiting && r.ticks-sentAt >= overdueTicks {
+			frame.History[i].Outcome = sim.Unknown
+		}
+	}
+	return frame
 }

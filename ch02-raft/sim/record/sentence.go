@@ -194,8 +194,8 @@ var eventSentences = []struct {
 		ZH: "客戶端向S{node}送出請求：{message} {text}。",
 	}},
 	{trace.Term, campaigns, lang.Text{
-		EN: "S{node} enters term {term}, and asks for votes.",
-		ZH: "S{node}進入任期{term}，請求其他節點投票。",
+		EN: "S{node} enters term {term}, and starts an election.",
+		ZH: "S{node}進入任期{term}，發起選舉。",
 	}},
 	{trace.Role, becomes(sim.PreCandidate), lang.Text{
 		EN: "S{node} asks whether it could win, and stays in term {term}.",
@@ -255,7 +255,7 @@ var (
 	violated       = lang.Text{EN: "An invariant is violated, and the run ends.", ZH: "不變量被破壞，執行到此結束。"}
 	nothingChanges = lang.Text{EN: "Nothing changes.", ZH: "沒有任何變化。"}
 	timePasses     = lang.Text{EN: "Time passes.", ZH: "時間過去了。"}
-	networkSplits  = lang.Text{EN: "The network is cut. No node knows it yet.", ZH: "網路斷了，但是還沒有節點知道。"}
+	networkSplits  = lang.Text{EN: "The network is cut, and no node is told.", ZH: "網路斷了，節點不會收到任何通知。"}
 )
 
 // commandSentences maps the name of a script command to the sentence that is shown when the command
@@ -269,6 +269,8 @@ var commandSentences = map[string]lang.Text{
 	"heal":    {EN: "The network works again.", ZH: "網路恢復了。"},
 	"slow":    {EN: "A disk becomes slow: its writes do not finish.", ZH: "有個磁碟變慢了，寫入遲遲無法完成。"},
 	"fast":    {EN: "The disk is fast again.", ZH: "磁碟恢復正常。"},
+
+	"transfer": {EN: "A transfer of leadership is requested.", ZH: "請求轉移Leader。"},
 }
 
 // violations holds the Chinese name of each invariant, and a sentence that describes its violation.

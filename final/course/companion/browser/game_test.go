@@ -100,7 +100,7 @@ func TestWinningOnAPhone(t *testing.T) {
 
 	b.click("[data-node=S2]")
 	b.click(".acts [data-move=timer2]")
-	b.waitSentence("asks for votes")
+	b.waitSentence("starts an election")
 	b.click("#undo")
 	b.click("#hint")
 	assert.Equal(t, level.Hints[0].EN, b.text(".tip"))
@@ -141,7 +141,7 @@ func TestADisabledButtonSaysWhy(t *testing.T) {
 	testenv.Long(t)
 	b := newGameTab(t)
 	for _, c := range []struct{ level, moves, button, want string }{
-		{"figure8", "", "#undo", "You have not made a move yet."},
+		{"figure8", "", "#undo", "There is no move to undo."},
 		{"figure8", "", "[data-move=write2]", "Only a leader can do this, and S2 is not one."},
 		{"figure8", "", "[data-move=timer1]", "S1 believes that it is the leader"},
 		{"figure8", "write1", "[data-move=write1]", "Writes left: 0"},

@@ -51,8 +51,8 @@ var Words = map[string]lang.Text{
 		ZH: "你的最後一次寫入不見了，但它從未得到「ok」，所以不算數。請撤銷或重新開始。",
 	},
 	"cracked": {
-		EN: "Something has cracked, but no read would show it yet: {}",
-		ZH: "已經出現裂痕，但客戶端還讀不到錯誤的值：{}",
+		EN: "Something cracked, but no client has noticed. At that moment: {}",
+		ZH: "已經出現裂痕，但客戶端還沒發現。當時的情況：{}",
 	},
 
 	// These name the moves. Without the parts in brackets, they are the headings above the buttons.
@@ -78,7 +78,7 @@ var Words = map[string]lang.Text{
 	"otherTerm": {EN: "{} is the leader of term {}, but {} is in term {}.", ZH: "{}是任期{}的Leader，而{}處於任期{}。"},
 	"isSplit":   {EN: "The network is already split. Repair it first.", ZH: "網路已經切斷了，要先恢復才能再切。"},
 	"notSplit":  {EN: "The network is not split, so there is nothing to repair.", ZH: "網路是通的，不需要恢復。"},
-	"noUndo":    {EN: "You have not made a move yet.", ZH: "你還一步都沒走。"},
+	"noUndo":    {EN: "There is no move to undo.", ZH: "沒有可以撤銷的步驟。"},
 
 	"termKey":     {EN: "t1, t2…: terms of office", ZH: "t1、t2……是任期"},
 	"stalled":     {EN: "{}'s disk is stalled.", ZH: "{}的磁碟卡住了。"},

@@ -35,9 +35,11 @@ export function summary({ run, step, say }) {
   const majority = sidesOf(nodes.length, cutsAt(run, step))
     .map(side => nodes.filter(node => isUp(node) && side.includes(node.id - 1)))
     .find(side => side.length >= needed);
-  if (!majority) return say("noMajority", needed);
+  if (!majority) return say("noMajority");
 
-  const leader = majority.find(isLeader);
+  // A node that has entered a later term rejects the leader, even if the leader does not know yet.
+  const isObeyed = ({ term }) => majority.filter(node => node.term <= term).length >= needed;
+  const leader = majority.filter(isLeader).find(isObeyed);
   if (leader) return say("leads", nameOf(leader.id), needed, nodes.length);
 
   const candidate = majority.find(node => node.role.includes("candidate"));

@@ -31,7 +31,7 @@ export function inWords(command, say) {
   const [verb, node, argument] = command.split(" ");
   if (verb === "partition") return say("wall");
 
-  const action = say(verb, argument);
+  const action = say(command.endsWith(" local") ? "readLocal" : verb, argument);
   if (action === undefined) return command;
   if (!Number(node)) return action;
 
@@ -321,19 +321,20 @@ const wordsOfKinds = [
 // loadOf returns a message's load, which is the short label on its arrow, and the look, which is
 // the CSS class of that label. See RingMessage in ring.js.
 function loadOf(message, run, say) {
-  const { kind, refusal, snapshot, first, last, lastTerm } = message;
+  const { kind, refusal, snapshot, first, last } = message;
+  const senderLog = run.logs[run.steps[message.sent].nodes[message.from - 1].log];
+  const lastEntryOf = ({ last, lastTerm }) =>
+    senderLog.find(({ index, term }) => index === last && term === lastTerm);
+
   if (refusal) return { load: say("refusal"), look: "plain" };
   if (snapshot) return { load: say("snapshot"), look: "snapshot" };
   if (last > first) return { load: say("entries", first, last) };
-  if (last) {
-    const log = run.logs[run.steps[message.sent].nodes[message.from - 1].log];
-    const entry = log.find(({ index, term }) => index === last && term === lastTerm);
-    return { load: entry?.text ?? say("entry", last) };
-  }
+  if (last) return { load: lastEntryOf(message)?.text ?? say("entry", last) };
 
   if (!run.isDetailed) return {};
+  // A reply that is not a refusal may still ignore the entries, if they come from an old leader.
   const answered = message.reply && run.messages.find(other => other.ended === message.sent);
-  if (answered?.last) return { load: say("has", answered.last), look: "plain" };
+  if (answered && lastEntryOf(answered)) return { load: say("has", answered.last), look: "plain" };
   if (kind === "AppendEntries" || kind === "MsgHeartbeat") return { look: "heartbeat" };
   const [, word, look] = wordsOfKinds.find(([pattern]) => pattern.test(kind)) ?? [];
   return { load: word && say(word), look };
