@@ -172,7 +172,7 @@ function followLink(link) {
   const isForThisLevel = (link.get("level") ?? state.level.ID) === state.level.ID;
   if (!isForThisLevel) update({ problem: say("badLink") });
   else if (link.has("solution")) watch(moves);
-  else if (link.get("moves")) play(moves);
+  else if (link.get("moves")) play(moves, true);
 }
 
 // attempt plays moves on the level's simulator, in which one of Raft's rules has been removed, and
@@ -186,8 +186,9 @@ function attempt(moves) {
 }
 
 // play makes the given list the player's moves so far, and shows the result. If the list is longer
-// than the previous one, its last move is animated.
-async function play(moves) {
+// than the previous one, its last move is animated. Moves from a link may be anyone's, so they do
+// not count as a win.
+async function play(moves, isFromLink = false) {
   const run = attempt(moves);
   if (!run) return;
 
@@ -195,7 +196,8 @@ async function play(moves) {
   const { level } = state;
   const count = moves.length;
   history.replaceState(null, "", `?level=${level.ID}&moves=${moves.join("-")}`);
-  if (run.lost) remember("game " + level.ID, Math.min(count, bestOf(level) || count));
+  if (run.lost && !isFromLink)
+    remember("game " + level.ID, Math.min(count, bestOf(level) || count));
 
   update({
     run,
@@ -204,7 +206,7 @@ async function play(moves) {
     step: endOf(run, count > state.moves.length ? count - 1 : count),
     phase: run.lost ? "showing" : "playing",
     isRestored: false,
-    isWatching: false,
+    isWatching: isFromLink && bestOf(level) !== count,
     loading: null,
     menu: null,
     obstacle: "",
@@ -228,6 +230,7 @@ async function watch(moves) {
   const isWanted = interrupt();
   update({ run, moves, phase: "showing", isWatching: true });
   history.replaceState(null, "", solutionLink());
+  $(".board").scrollIntoView();
   await pause();
   await showMoves(Infinity, isWanted);
   showHarm(isWanted);
@@ -292,7 +295,13 @@ function share() {
 }
 
 const on = {
-  open,
+  // open leaves the current level as it is, unless its board is not shown. Another level gets its
+  // own entry in the browser's history, so that Back returns to the moves made in this one.
+  open(level) {
+    if (level !== state.level) history.pushState(null, "", `?level=${level.ID}`);
+    else if (state.run && state.phase !== "ending") return;
+    open(level);
+  },
   restore,
   finish,
   share,
@@ -312,7 +321,14 @@ const on = {
   menu: menu => update({ menu }),
 };
 
-const link = new URLSearchParams(location.search);
-const linked = levels.find(level => level.ID === link.get("level"));
+/** openAddress opens the level in the page's address, or else the first that has not been won. */
+function openAddress() {
+  const link = new URLSearchParams(location.search);
+  const linked = levels.find(level => level.ID === link.get("level"));
+  const level = linked ?? levels.find(level => !bestOf(level)) ?? levels[0];
+  if (level !== state.level) open(level, link);
+}
+
+addEventListener("popstate", openAddress);
 $("main").replaceChildren();
-open(linked ?? levels.find(level => !bestOf(level)) ?? levels[0], link);
+openAddress();
