@@ -184,8 +184,8 @@ var steps = map[hop.Step]description{
 
 	hop.Admitted: {
 		meaning: lang.Text{
-			EN: "The member accepts the read. A read needs no log entry, but this member's data may be stale, so it has to check first.",
-			ZH: "成員接受讀取請求。讀取不必在日誌中加入條目，但是這個成員的資料可能是舊的，所以要先確認。",
+			EN: "The member accepts the read. A read needs no log entry, but this member's data may be stale, so a linearizable read has to check first.",
+			ZH: "成員接受讀取請求。讀取不必在日誌中加入條目，但是這個成員的資料可能是舊的，所以線性一致讀取要先確認。",
 		},
 		label: identifier("Range"),
 		layer: "server",

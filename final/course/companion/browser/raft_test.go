@@ -93,6 +93,7 @@ func TestFigure8WithAndWithoutItsRule(t *testing.T) {
 	b.waitAt("without")
 	assert.Contains(t, b.text("#code .cut"), "term != s.currentTerm")
 	assert.False(t, eval[bool](b, `!!$(".stage [role=button]")`), "a recording cannot branch")
+	b.click(".sentence") // End scrolls the text, unless the picture has the focus.
 	b.press(kb.End)
 	b.waitSentence("lacks the committed x=1")
 	assert.Contains(t, b.text(".holds.fault"), "leader completeness")

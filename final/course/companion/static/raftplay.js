@@ -8,6 +8,7 @@
 
 import { html, useLayoutEffect, useState } from "./vendor/preact-htm.js";
 import { pathThrough, range } from "./draw.js";
+import { scaleOf } from "./motion.js";
 import { $, $$ } from "./page.js";
 import { freshWrite } from "./raftmenu.js";
 import { cutsAt, majorityOf, nameOf } from "./raftrun.js";
@@ -144,7 +145,7 @@ export function Gestures({ on }) {
   }, []);
 
   if (!wall) return null;
-  const zoom = $("#pane").currentCSSZoom ?? 1;
+  const zoom = scaleOf($("#pane"));
   return html`
     <svg class="dragged" aria-hidden="true">
       <path class="wall" d=${pathThrough(wall)} transform="scale(${1 / zoom})" />
