@@ -29,15 +29,18 @@ type entry struct {
 	Keywords string `json:"keywords,omitempty"`
 
 	// These fields are for static/references.js. Walk is the ID of a lesson or walk. File is a source file of etcd or
-	// of this project. Line is set only for etcd's declarations and the notes on them.
-	Walk string `json:"walk,omitempty"`
-	File string `json:"file,omitempty"`
-	Line int    `json:"line,omitempty"`
+	// of this project. Line is set only for etcd's declarations and the notes on them. Quoted holds what an answer's
+	// title or a question quotes, such as error messages, with the quotation marks.
+	Walk   string   `json:"walk,omitempty"`
+	File   string   `json:"file,omitempty"`
+	Line   int      `json:"line,omitempty"`
+	Quoted []string `json:"quoted,omitempty"`
 }
 
 var (
 	markup   = regexp.MustCompile("(?s)<!--.*?-->|</?[a-z]+>|\\]\\([^)]*\\)|[`*\\[|]")
 	listItem = regexp.MustCompile(`(?m)^- .*`)
+	quoted   = regexp.MustCompile("`.+?`|[\"“「].+?[\"”」]")
 )
 
 // plain converts Markdown to a single line of plain text.
@@ -52,7 +55,7 @@ func (c *companion) index(p *page) {
 	p.sendJSON(p.book.index)
 }
 
-// serveConversions serves the table with which the search converts a query to Simplified Chinese.
+// serveConversions serves the table with which the search converts a query from one Chinese script to the other.
 func serveConversions(p *page) { p.sendJSON(lang.Conversions()) }
 
 // serveDeclarations serves an entry for each file and declaration of the book's etcd. It never downloads the source.
@@ -168,6 +171,8 @@ func walkEntries(p *page) (entries []entry) {
 				Title: plain(q),
 				Where: w.Title,
 				URL:   url + answerOf(restOfLine),
+
+				Quoted: quoted.FindAllString(q, -1),
 			})
 		}
 
@@ -193,8 +198,14 @@ func walkEntries(p *page) (entries []entry) {
 // headingOrAnswer matches a heading, or else a paragraph in bold together with the paragraph that follows it.
 var headingOrAnswer = regexp.MustCompile(`(?m)^### (.*)|^\*\*(?:\d+\. )?([^*]+)\*\*\n\n((?:.+\n)+)`)
 
-// withAnswerIDs gives each answer in a Markdown document an ID, so that a search result can lead to it.
+// withAnswerIDs gives each answer in a Markdown document an ID, so that a search result can lead to it. In the
+// glossary, each term gets one.
 func withAnswerIDs(text string) string {
+	if strings.Contains(text, "| English |") {
+		return glossaryRow.ReplaceAllStringFunc(text, func(row string) string {
+			return fmt.Sprintf(`| <span id="%s"></span>%s`, termID(row), row[len("| "):])
+		})
+	}
 	return headingOrAnswer.ReplaceAllStringFunc(text, func(match string) string {
 		question := headingOrAnswer.FindStringSubmatch(match)[2]
 		if question == "" { // a heading already has an ID
@@ -221,6 +232,8 @@ func (c *companion) answers(p *page) (entries []entry) {
 			Where: plain(heading),
 			URL:   p.Link(file + "#" + walk.Anchor(m[2])),
 			Text:  plain(m[3]),
+
+			Quoted: quoted.FindAllString(m[2], -1),
 		})
 	}
 	return entries
@@ -256,6 +269,9 @@ func gameEntries(p *page) []entry {
 
 var glossaryRow = regexp.MustCompile(`(?m)^\| (.*) \| ([^|]*) \|\n`)
 
+// termID returns the ID of a row of the glossary, which is made from the row's first cell.
+func termID(row string) string { return "term" + walk.Anchor(strings.Split(row, " |")[0]) }
+
 // glossary returns an entry for each term in the glossary.
 func (c *companion) glossary(p *page) (entries []entry) {
 	file := p.In.Document("ch01-intro/GLOSSARY")
@@ -266,7 +282,8 @@ func (c *companion) glossary(p *page) (entries []entry) {
 			continue
 		}
 		title := plain(strings.ReplaceAll(terms, "|", "·"))
-		entries = append(entries, entry{Kind: "term", Title: title, Where: plain(meaning), URL: p.Link(file)})
+		url := p.Link(file + "#" + termID(m[0]))
+		entries = append(entries, entry{Kind: "term", Title: title, Where: plain(meaning), URL: url})
 	}
 	return entries
 }

@@ -76,3 +76,27 @@ func TestAQuestionLeadsToItsAnswer(t *testing.T) {
 		require.Equal(t, anchor, answerOf(question), question)
 	}
 }
+
+// A result that has a fragment must lead to exactly one element of its page.
+func TestEverySearchResultHasItsTarget(t *testing.T) {
+	pages := thesePages()
+	for _, language := range []string{"en", "zh-CN"} {
+		var index []entry
+		require.NoError(t, json.Unmarshal(visit(pages, "/"+language+"/index.json").Body.Bytes(), &index))
+
+		bodies := map[string]string{}
+		for _, e := range index {
+			address, id, _ := strings.Cut(e.URL, "#")
+			if id == "" {
+				assert.NotContains(t, []string{"term", "answer", "note"}, e.Kind, e.Title)
+			}
+			if id == "" || !strings.HasSuffix(address, ".md") {
+				continue
+			}
+			if bodies[address] == "" {
+				bodies[address] = visit(pages, address).Body.String()
+			}
+			assert.Equal(t, 1, strings.Count(bodies[address], ` id="`+id+`"`), e.URL)
+		}
+	}
+}

@@ -94,6 +94,19 @@ func TestTheFirstSearchResultIsTheRightOne(t *testing.T) {
 			{"read path", "A get"},
 			{"chapter 5", "Lesson 5"},
 			{"lab 2a", "Lab 2A"},
+			{"etcdserver: too many requests", `What does "too many requests" mean?`},
+			{"request timed out", "etcdserver: request timed out, sometimes"},
+			{"rpc error: code = Unavailable desc = etcdserver: no leader", "etcdserver: no leader"},
+			{"publish error: etcdserver: request timed out", "failed to publish local member"},
+		},
+		"zh-TW": {
+			{"租约", "租約"},
+			{"租约过期", "6.2.3 Lessor"},
+			{"日志复制", "2.2 日誌複製"},
+			{"备份恢复", "從備份還原，為什麼"},
+			{"数据库文件太大", "資料庫檔案為什麼不會變小"},
+			{"鉴权", "鑑權"},
+			{"etcdserver: too many requests", "too many requests"},
 		},
 		"zh-CN": {
 			{"如何选举", "2.1 Leader选举"},
@@ -123,6 +136,7 @@ func TestTheFirstSearchResultIsTheRightOne(t *testing.T) {
 			{"failed to send out heartbeat on time (exceeded the 100ms timeout for 23.4ms)", "heartbeat on time"},
 			{"机器学习", "没有找到"},
 			{"红烧肉的做法", "没有找到"},
+			{"request timed out", "etcdserver: request timed out，"},
 			{"腦裂", "etcd会出现脑裂吗"},
 			{"資料庫檔案太大", "数据库文件为什么不会变小"},
 		},
@@ -153,6 +167,74 @@ func TestTheSearchLeadsToTheAnswerItself(t *testing.T) {
 		.find(p => p.textContent === "etcdserver: invalid auth token").nextElementSibling.getBoundingClientRect().toJSON()`)
 	assert.Positive(t, box.Top)
 	assert.Less(t, box.Bottom, 900.0)
+}
+
+// Each message that the list of symptoms explains must come first, with or without the prefix of its package.
+func TestAnErrorMessageFindsItsOwnAnswer(t *testing.T) {
+	b := newTab(t, pages)
+	b.open("/en/ch01-intro/QUESTIONS.md")
+	messages := eval[[]string](b, `$$("p > strong > code:first-child").map(code => code.textContent)
+		.filter(text => text.includes(" ") && !text.startsWith("etcdctl"))`)
+	require.Greater(t, len(messages), 20)
+
+	b.press("/")
+	b.waitFor(`$("#finder[open] [role=status]:empty")`)
+	for _, message := range messages {
+		title, _, _ := strings.Cut(message, "[") // a title has no Markdown
+		for _, query := range []string{message, strings.TrimPrefix(message, "etcdserver: ")} {
+			eval[any](b, `$("#finder input").select()`)
+			command(b, input.InsertText, input.InsertTextParams{Text: query})
+			assert.Contains(t, eval[string](b, `$("#finder a").firstChild.textContent`), title, query)
+		}
+	}
+}
+
+func TestATermOpensAtItsRowOfTheGlossary(t *testing.T) {
+	b := newTab(t, pages)
+	b.resize(390, 720)
+	b.open("/zh-CN/contents")
+	b.press("/")
+	command(b, input.InsertText, input.InsertTextParams{Text: "鉴权"})
+	b.click(`#finder a[href*="GLOSSARY"]`)
+	b.waitFor(`(row => row?.textContent.includes("鉴权") && row.getBoundingClientRect().top >= 0 &&
+		row.getBoundingClientRect().bottom < innerHeight)($(":target")?.closest("tr"))`)
+}
+
+func TestEnterWaitsForTheSearchIndex(t *testing.T) {
+	for _, file := range []string{"/minisearch.js", "/index.json"} {
+		released := make(chan struct{})
+		release := sync.OnceFunc(func() { close(released) })
+		requested := make(chan struct{}, 1)
+		served := pages
+		b := newTab(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if strings.Contains(r.URL.Path, file) {
+				requested <- struct{}{}
+				<-released
+			}
+			served.ServeHTTP(w, r)
+		}))
+		t.Cleanup(release)
+
+		b.open("/en/contents")
+		b.press("/log replication")
+		<-requested
+		b.press(kb.Enter)
+		release()
+		b.waitFor(`$("main").dataset.walk === "2.2"`)
+	}
+}
+
+// Safari sends the Enter that ends a word of pinyin after the composition has ended, but with the key code 229.
+func TestTheEnterOfAnInputMethodOpensNothing(t *testing.T) {
+	b := newTab(t, pages)
+	b.open("/zh-CN/contents")
+	b.press("/raft")
+	b.waitFor(`$("#finder li")`)
+	eval[bool](b, `($("#finder ul").onclick = () => (window.wasOpened = true, false), true)`)
+	command(b, input.DispatchKeyEvent, input.DispatchKeyEventParams{Type: "keyDown", Key: "Enter", WindowsVirtualKeyCode: 229})
+	assert.False(t, eval[bool](b, `"wasOpened" in window`))
+	b.press(kb.Enter)
+	assert.True(t, eval[bool](b, `"wasOpened" in window`))
 }
 
 func TestACommandCanBeCopied(t *testing.T) {

@@ -6,7 +6,7 @@
 // and others for its parts. A match is an entry that matches the query. A term is a word in the form
 // in which it is indexed, such as "elect" for "elections".
 
-import { fileAndLine, findFiles, findNames, findSections, sectionNumber } from "./references.js";
+import { fileAndLine, findFiles, findMessages, findNames, findSections, sectionNumber } from "./references.js";
 import MiniSearch from "./vendor/minisearch.js";
 
 const fieldWeights = { title: 2, package: 1.5, text: 1 };
@@ -241,10 +241,8 @@ export function search({ index, entries, wordings }, source, input) {
   const others = looksLikeCode
     ? [names.slice(0, 2), texts.slice(0, 3), names, texts]
     : [texts.slice(0, 1), names.slice(0, 1), texts.slice(1, 10), names, texts];
-  return {
-    terms,
-    entries: unique([findFiles(all, query), inSections, sections, ...others].flat()),
-  };
+  const exact = [findFiles(all, query), findMessages(entries, query), inSections, sections];
+  return { terms, entries: unique([...exact, ...others].flat()) };
 }
 
 // unique keeps only the first entry of each search result.

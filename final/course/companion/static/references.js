@@ -1,6 +1,7 @@
 // This module finds the entries of the search index (see search.go) to which a query refers exactly:
-// by a section's number, by a file's name, or by a declaration's name. Each function returns the
-// best entry first. ranking.js combines the results with those of the full-text search.
+// by a section's number, by a file's name, by a declaration's name, or by an error message. Each
+// function returns the best entry first. ranking.js combines the results with those of the
+// full-text search.
 
 // A single digit is a chapter's number only before 章 or 课, or at the end of the query.
 const chapter = /[\d一二三四五六七八九](?= ?[章课課]|\.?$)/.source;
@@ -70,6 +71,25 @@ export function findNames(entries, query) {
     3 * countShared(`${file} ${title}`, qualifiers) +
     [code.includes(title), code.includes(nameOf(title)), kind === "note"].filter(Boolean).length;
   return named.sort((a, b) => score(b) - score(a));
+}
+
+/**
+ * findMessages returns the answers and questions that quote an error message in the query. Only the
+ * part after a message's last colon has to be there, because readers add and omit prefixes.
+ * @param {{kind: string, quoted?: string[]}[]} entries
+ * @param {string} query
+ */
+export function findMessages(entries, query) {
+  const words = wordsOf(query);
+  const matches = entries.flatMap(entry =>
+    (entry.quoted ?? []).flatMap(message => {
+      const ending = wordsOf(message.split(": ").at(-1));
+      const isQuoted = ending.length > 1 && words.join(" ").includes(ending.join(" "));
+      const score = 2 * countShared(message, words) + Number(entry.kind === "answer");
+      return isQuoted ? { entry, score } : [];
+    }),
+  );
+  return matches.sort((a, b) => b.score - a.score).map(match => match.entry);
 }
 
 const wordsOf = text => text.toLowerCase().match(/\w+/g) ?? [];

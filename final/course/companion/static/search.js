@@ -3,7 +3,6 @@
 
 import { $, $$, element } from "./page.js";
 import { request } from "./fetch.js";
-import { buildIndex, search } from "./ranking.js";
 import { language, linkTo, top } from "./server.js";
 
 const dialog = $("#finder");
@@ -14,33 +13,63 @@ const list = $("ul", dialog);
 const maxResults = 20;
 const context = { before: 30, after: 60 }; // The number of characters to show around a match.
 
+// ranking is the module ranking.js. It is loaded late, so that the keys work in the meantime.
+let ranking;
 let index;
 
 // source holds the entries for etcd's files and declarations. It is undefined until they arrive.
 let source;
 
-// conversions maps Traditional characters and words to Simplified ones. It is empty in other languages.
-let conversions = {};
+// spellings maps a character or word of the other Chinese script to the ways in which this page's
+// script may write it. It is empty on an English page.
+const spellings = new Map();
 
-// simplify converts a query from Traditional to Simplified Chinese. A query without Traditional
-// characters is left alone, because the conversion also replaces whole words. Some of the words
-// that it replaces are valid in Simplified Chinese too, with a different meaning.
-function simplify(query) {
-  if ([...query].every(character => (conversions[character] ?? character) === character)) {
+// entered is the query on which the reader has pressed Enter before it had any results.
+let entered;
+
+/**
+ * convert rewrites a query in the page's script. A query without characters of the other script is
+ * left alone, because the conversion also replaces whole words. Some of those words are valid in
+ * both scripts, with different meanings.
+ * @param {string} query
+ */
+function convert(query) {
+  if ([...query].every(character => spellings.get(character)?.includes(character) ?? true)) {
     return query;
   }
-  const known = Object.keys(conversions).filter(word => query.includes(word));
+  const known = [...spellings.keys()].filter(word => query.includes(word));
   const longestFirst = known.sort((a, b) => b.length - a.length);
-  return query.replace(new RegExp(longestFirst.join("|"), "g"), word => conversions[word]);
+  const pieces = query.match(new RegExp([...longestFirst, "."].join("|"), "g"));
+
+  // 复 is 複 in 复制 but 復 in 恢复, so choose the spelling that the pages use most, above all next
+  // to its neighbors. A word may also be spelled character by character.
+  const spell = text => spellings.get(text) ?? [text];
+  const join = (starts, ends) => starts.flatMap(start => ends.map(end => start + end));
+  const choices = pieces.map(piece => [...spell(piece), ...[...piece].map(spell).reduce(join)]);
+  const count = text => index.wordings.filter(wording => wording.includes(text)).length;
+
+  return choices.reduce((before, options, i) => {
+    const uses = option => {
+      const pairs = [...join([...before].slice(-1), [option]), ...join([option], choices[i + 1] ?? [])];
+      return Math.max(0, ...pairs.map(count)) + count(option) / index.wordings.length;
+    };
+    return before + options.sort((a, b) => uses(b) - uses(a))[0];
+  }, "");
 }
 
 // fill loads the search index if necessary, and shows the results for the current query. page.js
 // calls it each time the dialog opens.
 export async function fill() {
   const load = async file => (await request(top + file)).json();
+  entered = undefined;
   if (!index) {
-    if (language === "zh-CN") conversions = await load("conversions.json");
-    index = await buildIndex(await load("index.json"));
+    ranking = await import("./ranking.js");
+    const pairs = language === "en" ? [] : Object.entries(await load("conversions.json"));
+    for (const pair of pairs) {
+      const [from, to] = language === "zh-CN" ? pair : pair.reverse();
+      spellings.set(from, [to, ...(spellings.get(from) ?? [])]);
+    }
+    index = await ranking.buildIndex(await load("index.json"));
   }
   field.oninput = showResults;
   showResults();
@@ -50,10 +79,11 @@ export async function fill() {
     // Replacing the results would take the focus from a reader who is already choosing one.
     if (!list.contains(document.activeElement)) showResults();
   }
+  if (dialog.open && field.value === entered) $("a", list)?.click();
 }
 
 function showResults() {
-  const { terms, entries } = search(index, source ?? [], simplify(field.value));
+  const { terms, entries } = ranking.search(index, source ?? [], convert(field.value));
   const longestFirst = terms.toSorted((a, b) => b.length - a.length);
 
   message.textContent = field.value.trim() && entries.length === 0 ? dialog.dataset.nothing : "";
@@ -85,7 +115,8 @@ function excerpt(text, terms) {
 }
 
 function handleKey(event) {
-  if (event.isComposing) return; // The key belongs to an input method.
+  // The key may belong to an input method. For the Enter that ends a word, Safari sets only the code.
+  if (event.isComposing || event.keyCode === 229) return;
 
   const links = $$("a", list);
   const focusable = [field, ...links];
@@ -99,7 +130,8 @@ function handleKey(event) {
       break;
     case "Enter":
       if (event.target !== field) return;
-      links[0]?.click();
+      if (links.length > 0) links[0].click();
+      else entered = field.value;
       break;
     default:
       return;
