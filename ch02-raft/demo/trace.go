@@ -72,7 +72,7 @@ func read(name string) ([]trace.Event, error) {
 }
 
 // printRecording prints the steps of a demo as JSON, which the web pages in final/course/companion can
-// animate. This is useful for watching the effect of a deliberately planted bug:
+// animate. This is useful for watching the effect of a deliberately planted bug on any demo:
 //
 //	go run ./labs without ch02-vote-not-persisted ./ch02-raft record figure8 > steps.json
 //	go run ./final/cmd/companion -open steps.json

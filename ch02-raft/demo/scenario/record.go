@@ -47,6 +47,16 @@ const (
 // that the user has inserted (see [Act]) or because the recording has ended.
 var errEnough = errors.New("no further move is wanted")
 
+// plantedBug is the ID of the bug with which `go run ./labs without` has built this program, if any. The linker sets it.
+// A script's comments describe correct code, so every step of a recording says withoutRule instead.
+var (
+	plantedBug  string
+	withoutRule = lang.Text{
+		EN: "This run lacks one of Raft's rules: the code has the planted bug " + plantedBug + ".",
+		ZH: "這次執行少了Raft的一條規則：程式碼中植入了缺陷" + plantedBug + "。",
+	}
+)
+
 // Record plays the demo and returns a recording of every step. Each of the acts interrupts the demo
 // with an extra command, after which the cluster keeps running on its own for a while.
 func (s Demo) Record(engine sim.Engine, acts ...Act) (record.Recording, error) {
@@ -198,6 +208,10 @@ func (r *recorder) enough() bool {
 // (see [Act]).
 func (r *recorder) moved() {
 	bench := r.player.bench
+	if plantedBug != "" {
+		r.Next.Story = r.Add(withoutRule)
+	}
+
 	skipped := r.until - windowMoves
 	if r.Next.Moves < skipped {
 		r.Skip()

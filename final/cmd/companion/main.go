@@ -38,6 +38,7 @@ func main() {
 	port := flag.Int("port", companion.DefaultPort,
 		"`port` on 127.0.0.1; 0 picks a free one, which is also the default if files are given")
 	open := flag.Bool("open", false, "open the first page in a browser")
+	without := flag.String("without", "", "begin at the picture of a run with this planted `bug`")
 	static := flag.String("static", "", "write all pages to this new `folder` as a static site, and exit")
 	publicURL := flag.String("url", "", "the `URL` at which the static site will be published, for link previews")
 	withEtcd := flag.Bool("etcd-source", false,
@@ -49,7 +50,7 @@ func main() {
 
 	var err error
 	if *static == "" {
-		err = run(*root, host, *port, *open, *language, flag.Args())
+		err = run(*root, host, *without, *port, *open, *language, flag.Args())
 	} else {
 		options := site.Options{Root: *root, URL: *publicURL, First: *language, WithEtcd: *withEtcd}
 		err = site.Write(*static, options, os.Stdout)
@@ -64,7 +65,7 @@ func main() {
 }
 
 // run serves the pages until the program is interrupted.
-func run(root, host string, port int, open bool, l lang.Language, files []string) error {
+func run(root, host, bug string, port int, open bool, l lang.Language, files []string) error {
 	project, err := companion.OpenProject(root)
 	if err != nil {
 		return err
@@ -86,6 +87,13 @@ func run(root, host string, port int, open bool, l lang.Language, files []string
 		return err
 	}
 	defer stop()
+	if bug != "" {
+		page, ok := companion.PageWithout(project, bug, l)
+		if !ok {
+			return fmt.Errorf("no picture shows a bug %q; try go run ./labs without", bug)
+		}
+		url += page
+	}
 	fmt.Printf(ready.In(l), url)
 	if open {
 		if err := companion.OpenBrowser(url); err != nil {

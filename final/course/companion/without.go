@@ -1,10 +1,13 @@
 package companion
 
 import (
+	"fmt"
+	"io/fs"
 	"maps"
 	"slices"
 	"strings"
 
+	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch02-raft/demo/scenario"
 	"insideetcd/final/course/walk"
 )
@@ -44,6 +47,23 @@ func (c *companion) bugRuns(p *page, w walk.Walk) []bugRun {
 		})
 	}
 	return all
+}
+
+// PageWithout returns the address, without its leading slash, at which a walk or a lesson shows the picture of a run
+// with the given planted bug. It reports whether there is such a picture.
+func PageWithout(project fs.FS, bug string, l lang.Language) (address string, ok bool) {
+	c := &companion{Options: Options{Project: project}}
+	walks, _ := walk.Read(project, lang.English) // a page with mistakes is left out
+	for _, w := range slices.Backward(walks) {   // a chapter's walks say more about a bug than its lesson does
+		for _, cue := range slices.Backward(w.Cues) { // the last cue shows the damage
+			if cue.Bug == bug {
+				at, err := c.findMoment(cue)
+				section := sectionID(w, w.SectionAt(cue.Line))
+				return fmt.Sprintf("%s/%s?demo=%s&step=%d#%s", l, w.FileIn(l), at.Demo, at.Step, section), err == nil
+			}
+		}
+	}
+	return "", false
 }
 
 // changedCode returns a diff of the function that the planted bug with the given ID modifies. It returns

@@ -42,6 +42,10 @@ type Bug struct {
 	Show    string `json:"show,omitempty"`
 	StoryZH string `json:"story_zh,omitempty"`
 
+	// Demo optionally names the demo of chapter 2 that `labs without -open` plays with the bug, such as "election-2".
+	// It is not needed if a lesson or a walk has a picture of the bug.
+	Demo string `json:"demo,omitempty"`
+
 	// Source is the path of the JSON file that contains the bug, relative to the module root.
 	Source string `json:"-"`
 }

@@ -47,8 +47,11 @@ func Without(
 	return Effect{Status: after.Status, Changes: changes(before.Output, after.Output)}, err
 }
 
-// Run executes `go run` with the given arguments in the tree at root, with the bug planted.
-func Run(ctx context.Context, root string, b planted.Bug, arguments []string, stdout io.Writer) error {
+// Run executes `go run` with the given arguments in the tree at root, with the bug planted, and in the
+// reader's language.
+func Run(
+	ctx context.Context, root string, b planted.Bug, arguments []string, reader lang.Language, stdout io.Writer,
+) error {
 	edited := overlay.New(root)
 	if err := b.Plant(edited); err != nil {
 		return err
@@ -62,9 +65,13 @@ func Run(ctx context.Context, root string, b planted.Bug, arguments []string, st
 	if err != nil {
 		return err
 	}
+	if strings.HasPrefix(b.Package, "ch02-raft/") {
+		files = append(files, "-ldflags=-X=insideetcd/ch02-raft/demo/scenario.plantedBug="+b.ID)
+	}
 
 	cmd := exec.CommandContext(ctx, "go", slices.Concat([]string{"run"}, files, arguments)...)
 	cmd.Dir = root
+	cmd.Env = append(cmd.Environ(), "LC_ALL="+reader.String())
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, stdout, os.Stderr
 	return cmd.Run()
 }

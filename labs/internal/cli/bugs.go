@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"os/exec"
 	"runtime"
@@ -13,6 +14,7 @@ import (
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/final/course/planted"
+	"insideetcd/final/course/walk"
 	"insideetcd/labs/internal/bugs"
 	"insideetcd/labs/internal/texts"
 )
@@ -109,7 +111,8 @@ func indent(text string) string { return "  | " + strings.ReplaceAll(text, "\n",
 
 // runWithout implements the "without" command, which shows what a rule is for. It plants a bug that
 // removes the rule, and shows how the output of the bug's demo changes. If there are arguments
-// after the bug's ID, runWithout passes them to `go run` instead of running that demo.
+// after the bug's ID, runWithout passes them to `go run` instead of running that demo. The argument
+// -open shows the demo in the browser.
 func runWithout(ctx context.Context, p *program, args []string) error {
 	flags := p.flags("without")
 	if err := parse(flags, args[:min(len(args), 1)]); err != nil {
@@ -127,13 +130,16 @@ func runWithout(ctx context.Context, p *program, args []string) error {
 
 	for _, b := range all {
 		switch {
-		case b.ID == flags.Arg(0) && len(args) > 1:
-			err := bugs.Run(ctx, clone, b, args[1:], p.out)
+		case b.ID != flags.Arg(0):
+		case slices.Equal(args[1:], []string{"-open"}):
+			return p.openWithout(ctx, clone, b)
+		case len(args) > 1:
+			err := bugs.Run(ctx, clone, b, args[1:], p.in, p.out)
 			if _, exited := errors.AsType[*exec.ExitError](err); exited {
 				return errReported
 			}
 			return err
-		case b.ID == flags.Arg(0) && b.Show != "":
+		case b.Show != "":
 			return p.without(ctx, clone, b)
 		}
 	}
@@ -173,7 +179,37 @@ func (p *program) without(ctx context.Context, clone string, b planted.Bug) erro
 		p.say(text)
 	}
 	p.show(lang.Text{EN: b.Story, ZH: b.StoryZH}.In(p.in))
+	if b.Demo != "" || isRecorded(clone, b) {
+		p.typed(texts.Watch, "go run ./labs without "+b.ID+" -open")
+	}
 	return nil
+}
+
+// isRecorded reports whether a lesson or a walk has a picture of a run with the bug.
+func isRecorded(clone string, b planted.Bug) bool {
+	files, _ := fs.Glob(os.DirFS(clone), walk.RecordingFile("*", b.ID)) // an ID has no special characters
+	return files != nil
+}
+
+// openWithout shows a run with the bug in the browser.
+func (p *program) openWithout(ctx context.Context, clone string, b planted.Bug) error {
+	if isRecorded(clone, b) {
+		return p.openPages(ctx, clone, "-without", b.ID)
+	}
+	if b.Demo == "" {
+		return texts.Errorf(texts.NoPicture, b.ID)
+	}
+
+	file, err := os.CreateTemp("", "labs-*.steps.json")
+	if err != nil {
+		return err
+	}
+	defer os.Remove(file.Name())
+	defer file.Close()
+	if err := bugs.Run(ctx, clone, b, []string{"./ch02-raft", "record", b.Demo}, p.in, file); err != nil {
+		return err
+	}
+	return p.openPages(ctx, clone, file.Name())
 }
 
 // changes prints the lines of a diff, followed by a blank line.

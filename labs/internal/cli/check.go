@@ -339,8 +339,8 @@ func (p *program) showResult(l lab.Lab, state lab.State, o outcome) {
 	p.show("")
 	p.typed(texts.Replay, "go run ./labs check -run "+o.test)
 	p.typed(texts.Steps, "go run ./labs trace")
-	if m := watchLine.FindStringSubmatch(o.Output); m != nil {
-		p.typed(texts.Watch, m[1])
+	if isSimulated(l) && o.test != l.Mutants.Test {
+		p.typed(texts.Watch, replayCommand)
 	}
 	p.typed(texts.TaskIs, "go run ./labs next")
 	p.typed(texts.Help, "go run ./labs hint")
@@ -355,9 +355,14 @@ func (p *program) showCase(c explain.Case) {
 	p.row(texts.Rule, c.Rule)
 }
 
-// watchLine matches the line that package clusters logs when a simulation fails. The line contains a
-// command for replaying the simulation in a browser.
-var watchLine = regexp.MustCompile(`: watch: (go run .*)`)
+// watchCommand matches the command that package clusters logs when a simulation fails, and captures the file with the
+// recording. Students are shown replayCommand instead, which knows their language and needs no code of theirs to compile.
+var watchCommand = regexp.MustCompile(`go run ./final/cmd/companion -open "?([^"\r\n]+)"?`)
+
+const replayCommand = "go run ./labs trace -open"
+
+// isSimulated reports whether the lab's last test runs clusters in the simulator, as it does in the chapters on Raft.
+func isSimulated(l lab.Lab) bool { return l.ID[0] == '2' || l.ID[0] == '3' }
 
 var stackFrame = regexp.MustCompile(`(?m)^\t((\S+\.go):\d+)`)
 
@@ -375,21 +380,33 @@ func placesIn(files []string, output string) (places []string) {
 // storyBegins matches the empty log line that a test prints at the start of each scenario (see [explain.Story]).
 var storyBegins = regexp.MustCompile(`^ +\w+\.go:\d+: *\n`)
 
-// runTrace implements the trace command. It reruns the test that failed in the last check command.
-func runTrace(ctx context.Context, p *program) error {
-	l, state, err := p.workspace()
-	if err != nil {
+// runTrace implements the trace command. It reruns the test that failed in the last check command. Only a
+// simulation can be replayed in the browser, so with -open it runs the lab's simulation instead.
+func runTrace(ctx context.Context, p *program, args []string) error {
+	set := p.flags("trace")
+	open := set.Bool("open", false, texts.FlagOpen.In(p.in))
+	if err := parse(set, args); err != nil {
 		return err
 	}
-	if state.Failed == "" {
+
+	l, state, err := p.workspace()
+	switch {
+	case err != nil:
+		return err
+	case *open && !isSimulated(l):
+		p.say(texts.NoSimulation)
+	case *open:
+		return p.trace(ctx, l, state, l.Hidden.Test, true)
+	case state.Failed == "":
 		p.say(texts.NothingFailed)
-		return nil
+	default:
+		return p.trace(ctx, l, state, state.Failed, false)
 	}
-	return p.trace(ctx, l, state, state.Failed)
+	return nil
 }
 
-// trace runs a test and shows its whole output.
-func (p *program) trace(ctx context.Context, l lab.Lab, state lab.State, test string) error {
+// trace runs a test and shows its whole output. If open is set, it replays the test's failure in the browser instead.
+func (p *program) trace(ctx context.Context, l lab.Lab, state lab.State, test string, open bool) error {
 	binary, err := p.build(ctx, l, state, test)
 	if binary == nil {
 		return err
@@ -401,13 +418,16 @@ func (p *program) trace(ctx context.Context, l lab.Lab, state lab.State, test st
 	if err != nil {
 		return err
 	}
+	if open {
+		return p.replay(ctx, state.Clone, result)
+	}
 	if result.Status == runner.Todo { // the code is not written yet, so there is nothing to trace
 		p.showResult(l, state, result)
 		return nil
 	}
 
 	p.typed(texts.Statuses[string(result.Status)], test)
-	steps := explain.Before(result.Output)
+	steps := watchCommand.ReplaceAllString(explain.Before(result.Output), replayCommand)
 	stories := 0
 	for line := range strings.Lines(steps) {
 		if storyBegins.MatchString(line) {
@@ -428,5 +448,19 @@ func (p *program) trace(ctx context.Context, l lab.Lab, state lab.State, test st
 		p.show("")
 		p.showCase(c)
 	}
+	return nil
+}
+
+// replay opens the recording of a failed simulation in the browser, or explains why there is none.
+func (p *program) replay(ctx context.Context, clone string, o outcome) error {
+	p.typed(texts.Statuses[string(o.Status)], o.test)
+	if m := watchCommand.FindStringSubmatch(o.Output); m != nil {
+		return p.openPages(ctx, clone, m[1])
+	}
+
+	if o.Status != runner.Passed {
+		p.show(grade.Reason(o.Result, p.in))
+	}
+	p.say(texts.NoReplay)
 	return nil
 }

@@ -59,7 +59,7 @@ func commands() []command {
 		{"next", " [STAGE]", byWorkspace(withoutArguments(runNext), (*own).next)},
 		{"check", " [STAGE]", byWorkspace(runCheck, (*own).check)},
 		{"hint", " [TASK]", byWorkspace(runHint, (*own).hint)},
-		{"trace", "", byWorkspace(withoutArguments(runTrace), (*own).trace)},
+		{"trace", " [-open]", byWorkspace(runTrace, (*own).trace)},
 		{"run", "", onlyForLabs(withoutArguments(runRun))},
 		{"cluster", " [storm]", byWorkspace(nil, (*own).cluster)},
 		{"grade", " [STAGE]", runGrade},

@@ -182,12 +182,12 @@ func (p *program) goBuild(ctx context.Context, folder string) (string, error) {
 
 // goRun builds one of the project's programs and runs it in the current directory. If this process
 // is told to stop, goRun interrupts the program and waits for it to clean up.
-func (o *own) goRun(ctx context.Context, program string, args ...string) error {
+func (p *program) goRun(ctx context.Context, program string, args ...string) error {
 	ctx, stop := signal.NotifyContext(ctx, syscall.SIGTERM, syscall.SIGHUP)
 	defer stop()
 	go stopWithParent(ctx, os.Getppid, stop)
 
-	built, err := o.goBuild(ctx, program)
+	built, err := p.goBuild(ctx, program)
 	if err != nil {
 		return err
 	}
@@ -197,7 +197,15 @@ func (o *own) goRun(ctx context.Context, program string, args ...string) error {
 		_ = cmd.Process.Signal(os.Interrupt) // fails on Windows, where the console notifies the program itself
 		return os.ErrProcessDone             // so that the result depends only on the program's exit status
 	}
-	return o.attach(cmd)
+	return p.attach(cmd)
+}
+
+// openPages opens the web pages of the given clone in the browser, in the user's language, and serves them until
+// the user presses Ctrl-C. The arguments tell final/cmd/companion what to show.
+func (p *program) openPages(ctx context.Context, clone string, args ...string) error {
+	p.say(texts.Compiling)
+	flags := []string{"-root", clone, "-lang", p.in.String(), "-port", "0", "-open"}
+	return p.goRun(ctx, "final/cmd/companion", append(flags, args...)...)
 }
 
 // stopWithParent calls stop once the parent process has exited or ctx is canceled. The parent is usually

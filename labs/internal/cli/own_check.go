@@ -235,7 +235,7 @@ func (o *own) failed(stage, check string, v track.Verdict) error {
 	o.typed(texts.Replay, track.Replay(stage, check, f.Seed))
 	o.typed(texts.Steps, "go run ./labs trace", "go run ./labs trace -o failure.html")
 	if f.Recording != nil && f.Nodes > 1 {
-		o.typed(texts.Watch, "go run ./labs trace -open")
+		o.typed(texts.Watch, replayCommand)
 	}
 	o.typed(texts.Help, "go run ./labs hint")
 	if stage == "own.3" { // all later stages depend on this one
@@ -272,8 +272,7 @@ func (o *own) trace(ctx context.Context, args []string) error {
 		if err := os.WriteFile(file, f.Recording, 0o644); err != nil {
 			return err
 		}
-		o.say(texts.Compiling)
-		return o.goRun(ctx, "final/cmd/companion", "-root", o.state.Clone, "-lang", o.in.String(), "-open", file)
+		return o.openPages(ctx, o.state.Clone, file)
 	case *output != "":
 		return o.writeTo(*output, func(w io.Writer) error { return f.WriteHTML(w, o.in) })
 	default:

@@ -48,7 +48,7 @@ func runRun(ctx context.Context, p *program) error {
 	}
 	demo, ok := demos[l.ID]
 	if !ok {
-		return p.trace(ctx, l, state, l.Hidden.Test)
+		return p.trace(ctx, l, state, l.Hidden.Test, false)
 	}
 	o, err := p.overlayFor(l, state, "")
 	if err != nil {

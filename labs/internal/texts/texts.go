@@ -269,6 +269,16 @@ var (
 		EN: "\nYour code printed this in %s (last %d of %d lines):",
 		ZH: "\n你的程式碼在%s中的輸出（最後%d行，共%d行）：",
 	}
+	NoSimulation = lang.Text{
+		EN: "Only the labs of chapters 2 and 3 have a replay in the browser. `go run ./labs trace` prints the steps of the failed test.",
+		ZH: "只有第2、3章的實驗能在瀏覽器中回放。用`go run ./labs trace`可以查看失敗測試的每一步。",
+	}
+	NoReplay = lang.Text{
+		EN: "There is nothing to replay. The browser shows a simulated cluster that breaks one of Raft's guarantees, " +
+			"and a cluster runs only when all tasks are written. `go run ./labs trace` prints the steps of any failed test.",
+		ZH: "沒有可以回放的內容。所有任務都寫完，模擬叢集才能跑起來；叢集違反了Raft的保證，才有回放。" +
+			"其他測試失敗時，用`go run ./labs trace`查看每一步。",
+	}
 	NothingFailed = lang.Text{
 		EN: "No test failed at the last check. Run `go run ./labs check` again.",
 		ZH: "上次檢查時沒有測試失敗。可以再執行一次`go run ./labs check`。",
@@ -319,6 +329,10 @@ var (
 	NotShown = lang.Text{
 		EN: "There is no rule %q, or no program that shows its effect. Run `go run ./labs without` to see the rules that you can remove.",
 		ZH: "沒有%q這條規則，或者它沒有配套的示範。用`go run ./labs without`可以查看哪些規則可以拿掉。",
+	}
+	NoPicture = lang.Text{
+		EN: "No picture shows this rule. `go run ./labs without %s` prints its effect.",
+		ZH: "這條規則沒有配圖。用`go run ./labs without %s`可以查看拿掉它的後果。",
 	}
 	SameOutput = lang.Text{EN: "The program's output is the same without this rule.", ZH: "拿掉這條規則後，程式的輸出沒有變化。"}
 
