@@ -6,7 +6,14 @@
 // and others for its parts. A match is an entry that matches the query. A term is a word in the form
 // in which it is indexed, such as "elect" for "elections".
 
-import { fileAndLine, findFiles, findMessages, findNames, findSections, sectionNumber } from "./references.js";
+import {
+  fileAndLine,
+  findFiles,
+  findMessages,
+  findNames,
+  findSections,
+  sectionNumber,
+} from "./references.js";
 import MiniSearch from "./vendor/minisearch.js";
 
 const fieldWeights = { title: 2, package: 1.5, text: 1 };

@@ -50,7 +50,10 @@ function convert(query) {
 
   return choices.reduce((before, options, i) => {
     const uses = option => {
-      const pairs = [...join([...before].slice(-1), [option]), ...join([option], choices[i + 1] ?? [])];
+      const pairs = [
+        ...join([...before].slice(-1), [option]),
+        ...join([option], choices[i + 1] ?? []),
+      ];
       return Math.max(0, ...pairs.map(count)) + count(option) / index.wordings.length;
     };
     return before + options.sort((a, b) => uses(b) - uses(a))[0];
