@@ -48,14 +48,7 @@ const (
 var errEnough = errors.New("no further move is wanted")
 
 // plantedBug is the ID of the bug with which `go run ./labs without` has built this program, if any. The linker sets it.
-// A script's comments describe correct code, so every step of a recording says withoutRule instead.
-var (
-	plantedBug  string
-	withoutRule = lang.Text{
-		EN: "This run lacks one of Raft's rules: the code has the planted bug " + plantedBug + ".",
-		ZH: "這次執行少了Raft的一條規則：程式碼中植入了缺陷" + plantedBug + "。",
-	}
-)
+var plantedBug string
 
 // Record plays the demo and returns a recording of every step. Each of the acts interrupts the demo
 // with an extra command, after which the cluster keeps running on its own for a while.
@@ -82,7 +75,21 @@ func (s Demo) RecordUntil(engine sim.Engine, until int, acts ...Act) (record.Rec
 	if err == nil && len(r.Steps) == 0 {
 		err = fmt.Errorf("scenario: the run ends long before move %d", until)
 	}
+	if plantedBug != "" {
+		r.sayRuleIsMissing()
+	}
 	return r.Recording, err
+}
+
+// sayRuleIsMissing marks the sentence of every step, because a small window shows no other text. It also replaces
+// the script's comments, which describe correct code.
+func (r *recorder) sayRuleIsMissing() {
+	story := r.Add(lang.Text{EN: "The code has the planted bug " + plantedBug + ".", ZH: "程式碼中植入了缺陷" + plantedBug + "。"})
+	for i, step := range r.Steps {
+		sentence := r.Texts[step.Sentence]
+		r.Steps[i].Sentence = r.Add(lang.Text{EN: "(Rule removed) " + sentence.EN, ZH: "（已拿掉規則）" + sentence.ZH})
+		r.Steps[i].Story = story
+	}
 }
 
 // A recorder plays and records a demo's commands, and interrupts them to execute the commands that
@@ -208,10 +215,6 @@ func (r *recorder) enough() bool {
 // (see [Act]).
 func (r *recorder) moved() {
 	bench := r.player.bench
-	if plantedBug != "" {
-		r.Next.Story = r.Add(withoutRule)
-	}
-
 	skipped := r.until - windowMoves
 	if r.Next.Moves < skipped {
 		r.Skip()

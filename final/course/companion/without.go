@@ -53,13 +53,14 @@ func (c *companion) bugRuns(p *page, w walk.Walk) []bugRun {
 // with the given planted bug. It reports whether there is such a picture.
 func PageWithout(project fs.FS, bug string, l lang.Language) (address string, ok bool) {
 	c := &companion{Options: Options{Project: project}}
-	walks, _ := walk.Read(project, lang.English) // a page with mistakes is left out
-	for _, w := range slices.Backward(walks) {   // a chapter's walks say more about a bug than its lesson does
-		for _, cue := range slices.Backward(w.Cues) { // the last cue shows the damage
+	walks, _ := walk.Read(project, l)          // a page with mistakes is left out
+	for _, w := range slices.Backward(walks) { // a chapter's walks say more about a bug than its lesson does
+		english, _ := c.english(w)
+		for i, cue := range slices.Backward(english.Cues) { // the last cue shows the damage
 			if cue.Bug == bug {
 				at, err := c.findMoment(cue)
-				section := sectionID(w, w.SectionAt(cue.Line))
-				return fmt.Sprintf("%s/%s?demo=%s&step=%d#%s", l, w.FileIn(l), at.Demo, at.Step, section), err == nil
+				section := sectionID(w, w.SectionAt(w.Cues[i].Line))
+				return fmt.Sprintf("%s/%s?demo=%s&step=%d#%s", l, w.File(), at.Demo, at.Step, section), err == nil
 			}
 		}
 	}

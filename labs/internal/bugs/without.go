@@ -80,6 +80,10 @@ func Run(
 // are compared, because they contain addresses and paths that vary from run to run and from machine to machine.
 var stack = regexp.MustCompile(`(?m)^(\[signal .*\n|goroutine \d+ .*\n(.+\n)*\n?)`)
 
+// simulatorAdvice matches the advice that the simulator prints after a failure. It is left out too, because it names
+// files that are removed after the run, and a command that lacks the bug.
+var simulatorAdvice = regexp.MustCompile(`(?m)^trace:  .*\nreplay: .*\nwatch:  .*\n`)
+
 // changes finds the first paragraph in which two outputs differ, and returns a diff of that paragraph
 // (see [compare]). It returns nil if there is no difference.
 func changes(before, after string) []string {
@@ -95,6 +99,7 @@ func changes(before, after string) []string {
 // paragraphs splits output at its blank lines, and each paragraph into lines.
 func paragraphs(output string) (all [][]string) {
 	output = stack.ReplaceAllString(strings.ReplaceAll(output, "\r\n", "\n"), "")
+	output = simulatorAdvice.ReplaceAllString(output, "")
 	for paragraph := range strings.SplitSeq(output, "\n\n") {
 		paragraph = strings.Trim(paragraph, "\n")
 		if paragraph != "" {

@@ -66,6 +66,7 @@ func TestTheFirstChangeIsShown(t *testing.T) {
 	before := "# A leader\n# is elected.\ncampaign 1\n----\nS1 asks\nS1 leads\n\nthe end\n"
 	for after, want := range map[string][]string{
 		before: nil,
+		before + "trace:  /tmp/t\nreplay: go run ./x\nwatch:  go run ./y /tmp/s\n": nil,
 		"# A leader\n# is elected.\ncampaign 1\n----\nS1 asks\nS2 refuses\n\nanother end\n": {
 			"  # A leader", "  # is elected.", "  …", "  S1 asks", "- S1 leads", "+ S2 refuses"},
 		"# A leader\n# is elected.\ncampaign 1\n----\nS1 asks\nS1 leads\n\npanic: x\n[signal y]\n\ngoroutine 1 [running]:\nmain.main()\n\t/home/me/x.go:1\n": {
