@@ -114,7 +114,7 @@ func TestTheRulesOfTheGameCanBeRemoved(t *testing.T) {
 }
 
 // Each rule takes two builds, so the test tries only those that have a demo for the browser, unless -every-rule is set.
-func TestEveryListedRuleShowsAnEffect(t *testing.T) {
+func TestEveryRuleShowsAnEffect(t *testing.T) {
 	testenv.Long(t)
 	l := newLearner(t)
 	all, err := planted.All(os.DirFS(l.clone))
