@@ -233,6 +233,9 @@ func (c *companion) part(p *page, w, english walk.Walk, i int, chunk walk.Text) 
 	body = strings.ReplaceAll(body, "<!-- no picture -->", `<hr class="no-picture" hidden>`)
 	body = pictured.ReplaceAllString(body, foldedListing.In(p.In))
 	result.HTML = markdown(figureOrHint.ReplaceAllString(body, ""))
+	if result.ID == functionsID || result.ID == fieldsID {
+		result.HTML = withNoteIDs(result.HTML, result.ID)
+	}
 	return result
 }
 

@@ -2,6 +2,7 @@ package companion
 
 import (
 	"fmt"
+	"html/template"
 	"io/fs"
 	"maps"
 	"path"
@@ -340,23 +341,36 @@ func pathEntries(p *page) (entries []entry) {
 	return entries
 }
 
+// noteStart matches the beginning of a note in a walk's list of functions, or in its tables of fields.
+var noteStart = regexp.MustCompile(`<(li|tr)>\n?<(a|td><code)`)
+
+// withNoteIDs numbers the notes in such a list, so that a search result can lead to one.
+func withNoteIDs(list template.HTML, listID string) template.HTML {
+	n := 0
+	return template.HTML(noteStart.ReplaceAllStringFunc(string(list), func(start string) string {
+		n++
+		return strings.Replace(start, ">", fmt.Sprintf(` id="%s%d">`, listID, n), 1)
+	}))
+}
+
 // noteEntries returns an entry for each note on a function, a phase or a field of the book's etcd. The entry leads to
-// the code, or to the list in its walk if the pages do not show etcd's source. A struct always leads to that list.
+// the code, or to the note in its walk if the pages do not show etcd's source. A struct always leads to its walk.
 func (c *companion) noteEntries(p *page) (entries []entry) {
 	for _, w := range p.book.walks {
+		numbers := map[string]int{} // the number of the current note in each list
 		add := func(place walk.Place, text lang.Text, listID string) {
 			e := etcdEntry(p, "note", place)
 			e.Text = plain(text.In(p.In))
 			if !c.ShowEtcd {
-				e.URL = p.Link(w.File() + "#" + listID)
+				e.URL = p.Link(fmt.Sprint(w.File(), "#", listID, numbers[listID]))
 			}
 			entries = append(entries, e)
 		}
 
 		for _, f := range w.Functions(c.functions()) {
-			add(f.Place, f.Text, functionsID)
-			for _, phase := range f.Phases {
-				add(phase.Place, phase.Text, functionsID)
+			for _, note := range append([]walk.Note{f.Note}, f.Phases...) {
+				numbers[functionsID]++
+				add(note.Place, note.Text, functionsID)
 			}
 		}
 		for _, rows := range c.bridge().Structs(w) {
@@ -366,6 +380,7 @@ func (c *companion) noteEntries(p *page) (entries []entry) {
 			entries = append(entries, whole)
 
 			for _, row := range rows {
+				numbers[fieldsID]++
 				for _, field := range row.Book {
 					add(field, row.Note, fieldsID)
 				}

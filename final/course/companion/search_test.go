@@ -97,6 +97,13 @@ func TestEverySearchResultHasItsTarget(t *testing.T) {
 				bodies[address] = visit(pages, address).Body.String()
 			}
 			assert.Equal(t, 1, strings.Count(bodies[address], ` id="`+id+`"`), e.URL)
+
+			if e.Kind == "note" && e.Text != "" {
+				_, target, _ := strings.Cut(bodies[address], ` id="`+id+`"`)
+				target, _, _ = strings.Cut(target, ` id="`)
+				_, name, _ := strings.Cut(e.Title, ".")
+				assert.True(t, strings.Contains(target, name) || strings.Contains(target, fmt.Sprint("#L", e.Line)), e.URL)
+			}
 		}
 	}
 }

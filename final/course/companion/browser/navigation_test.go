@@ -200,6 +200,19 @@ func TestATermOpensAtItsRowOfTheGlossary(t *testing.T) {
 		row.getBoundingClientRect().bottom < innerHeight)($(":target")?.closest("tr"))`)
 }
 
+// Without etcd's source, a function or a field leads to the note on it, which may be in a folded table.
+func TestANameOpensAtItsNote(t *testing.T) {
+	for _, name := range []string{"maybeCommit", "inflightSnapshots"} {
+		b := newTab(t, pages)
+		b.open("/en/contents")
+		b.press("/" + name)
+		b.waitFor(`$("#finder li") && $("#finder [role=status]:empty")`)
+		b.press(kb.Enter)
+		b.waitFor(`$(":is(li, tr):target")?.textContent.includes(%q) && $(":target").checkVisibility() &&
+			$(":target").getBoundingClientRect().top < innerHeight`, name)
+	}
+}
+
 func TestEnterWaitsForTheSearchIndex(t *testing.T) {
 	for _, file := range []string{"/minisearch.js", "/index.json"} {
 		released := make(chan struct{})

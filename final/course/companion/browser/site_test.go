@@ -55,7 +55,7 @@ func TestTheSite(t *testing.T) {
 		TestTheTopBarLeadsToEveryLesson, TestTheSearchLeadsIntoAPath,
 		TestBuildsWithAndWithoutABugShareAPage,
 		TestTheReaderKeepsTheirPlace, TestALinkWithinAPageCanBeUndone,
-		TestATermOpensAtItsRowOfTheGlossary, TestEnterWaitsForTheSearchIndex,
+		TestATermOpensAtItsRowOfTheGlossary, TestEnterWaitsForTheSearchIndex, TestANameOpensAtItsNote,
 	} {
 		t.Run(path.Ext(runtime.FuncForPC(reflect.ValueOf(test).Pointer()).Name())[1:], test)
 	}

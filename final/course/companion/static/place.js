@@ -76,6 +76,11 @@ function placeInAddress() {
 
 // ---------- Measuring ----------
 
+/** @param {Element} element Becomes visible if it is in a folded answer or table. */
+function unfold(element) {
+  if (!element.checkVisibility()) element.closest("details")?.setAttribute("open", "");
+}
+
 /** @returns {HTMLElement[]} The landmarks and the paragraphs, from top to bottom. */
 const allBlocks = () => $$(`${landmarks}, ${paragraphs}`);
 
@@ -117,7 +122,7 @@ function locate(landmark, offset) {
   let index = blocks.indexOf(landmark);
   for (let n = 1; n <= offset && blocks[index + 1]?.matches(landmarks) === false; n++) index++;
 
-  if (!blocks[index].checkVisibility()) blocks[index].closest("details")?.setAttribute("open", "");
+  unfold(blocks[index]);
   const { top, height } = extentOf(blocks, index);
   return top + (offset % 1) * height;
 }
@@ -151,6 +156,8 @@ export function restorePlace() {
   saveTimer = 0;
 
   const { element, offset } = placeInAddress();
+  if (element) unfold(element);
+
   const isMeasured = offset >= 0 && element?.matches(landmarks);
   const moveToLine = y => scroller().scrollBy(0, Math.ceil(y - readingLine()));
   if (isMeasured) moveToLine(locate(element, offset));
