@@ -56,4 +56,9 @@ func TestThePageFollowsADrillWithoutClosingTheHints(t *testing.T) {
 
 	b.resize(390, 800)
 	assert.Zero(t, b.overflow())
+
+	b.open("/zh-CN/live")
+	b.click("#story summary")
+	assert.Contains(t, b.text("#story pre"), "# 先确保旧成员都已停止。\nfor m in")
+	assert.NotContains(t, b.text("#story pre"), "Make sure")
 }

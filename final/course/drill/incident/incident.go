@@ -5,6 +5,7 @@ package incident
 
 import (
 	"embed"
+	"regexp"
 
 	"insideetcd/ch01-intro/support/lang"
 )
@@ -29,6 +30,18 @@ var solutions embed.FS
 func (i *Incident) Solution() string {
 	script, _ := solutions.ReadFile("solutions/" + i.Name + ".sh") // a test runs every one
 	return string(script)
+}
+
+// A solution has each of its comments in English, and then in Chinese.
+var (
+	englishComment = regexp.MustCompile(`(?m)^#[ -~]*\n`)
+	chineseComment = regexp.MustCompile(`(?m)^#.*\p{Han}.*\n`)
+)
+
+// SolutionText returns the model solution for reading, with its comments in only one language.
+func (i *Incident) SolutionText() lang.Text {
+	script := i.Solution()
+	return lang.Text{EN: chineseComment.ReplaceAllString(script, ""), ZH: englishComment.ReplaceAllString(script, "")}
 }
 
 // Random is the name that stands for an incident that was chosen at random, until its postmortem reveals it.

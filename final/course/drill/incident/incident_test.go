@@ -8,6 +8,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"insideetcd/ch01-intro/support/lang"
 )
 
 var (
@@ -35,5 +37,19 @@ func TestTheSolutionsUseTheCommandsOfTheRunbook(t *testing.T) {
 				assert.True(t, inRunbook[command], "%s.sh has a line that the runbook lacks: %s", incident.Name, line)
 			}
 		}
+	}
+}
+
+// In each language, a model solution has the same commands, and a comment in that language in the same places.
+func TestTheSolutionsAreExplainedInBothLanguages(t *testing.T) {
+	comment := regexp.MustCompile(`(?m)(^#.*\n)+`)
+	for _, incident := range All {
+		text := incident.SolutionText()
+		outline := comment.ReplaceAllString(incident.Solution(), "#\n")
+		assert.Equal(t, outline, comment.ReplaceAllString(text.EN, "#\n"))
+		assert.Equal(t, outline, comment.ReplaceAllString(text.ZH, "#\n"))
+		assert.NotRegexp(t, `\p{Han}`, text.EN)
+		assert.NotRegexp(t, `(?m)^#\P{Han}*$`, text.ZH)
+		assert.Empty(t, lang.Unsettled(text.ZH), incident.Name)
 	}
 }

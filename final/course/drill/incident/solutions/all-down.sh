@@ -1,4 +1,5 @@
 # Make sure that no old member is running.
+# 先確保舊成員都已停止。
 for m in m1 m2 m3; do
   . ./$m.env
   systemctl disable --now $UNIT
@@ -6,6 +7,8 @@ done
 
 # The backup is the only copy. Raise its revision above any that a client has seen, and mark
 # it as compacted, so that every watch fails and its client starts over.
+# 資料只剩這份備份。把它的revision調到比客戶端見過的都大，並標記為已壓縮，
+# 這樣所有watch都會報錯，客戶端就會重新讀取。
 SNAPSHOT=backups/last-night.db
 REBUILD=rebuild-$(date +%Y%m%d-%H%M%S)
 cp ${SNAPSHOT:?} $REBUILD.db && etcdutl snapshot status $REBUILD.db -w table &&
@@ -13,6 +16,7 @@ cp ${SNAPSHOT:?} $REBUILD.db && etcdutl snapshot status $REBUILD.db -w table &&
   echo $(($(date +%s) * 10000 - OLD)) | tee $REBUILD.bump && echo REBUILD=$REBUILD
 
 # Restore the same file for every member. Where the disk is empty, mv finds nothing to move.
+# 每個成員都從同一個檔案恢復。磁碟是空的，mv就會報錯，可以忽略。
 for m in m1 m2 m3; do
   . ./$m.env
   systemctl disable --now $UNIT && mv $DATA/member $NAME-$(date +%Y%m%d-%H%M%S)-old || true

@@ -1,4 +1,5 @@
 # Sign a new certificate for each member. The members read it at the next connection.
+# 給每個成員簽發新憑證。下次建立連線時，成員就會讀取它。
 cd pki
 for m in m1 m2 m3; do
   . ../$m.env

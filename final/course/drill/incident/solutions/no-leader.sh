@@ -1,10 +1,12 @@
 # The disks of m1 and m2 are empty, so the majority cannot return. Stop all three members.
+# m1和m2的磁碟都空了，多數派不可能再恢復。停掉全部三個成員。
 for m in m1 m2 m3; do
   . ./$m.env
   systemctl disable --now $UNIT
 done
 
 # Save the survivor's directory, and take a snapshot from a scratch member that runs on a copy.
+# 保存倖存者的資料目錄，在副本上啟動臨時成員，再從它那裡取得快照。
 . ./m3.env
 COPY=$NAME-$(date +%Y%m%d-%H%M%S)
 systemctl disable --now $UNIT && cp -Rp $DATA/member $COPY && echo $COPY
@@ -19,12 +21,14 @@ kill -9 $(cat scratch.pid)
 rm -rf scratch scratch.pid scratch:0
 
 # That snapshot has today's orders, which the backup lacks, so rebuild the cluster from it.
+# 這份快照裡有今天的訂單，備份裡沒有，所以用它重建叢集。
 REBUILD=rebuild-$(date +%Y%m%d-%H%M%S)
 cp ${SNAPSHOT:?} $REBUILD.db && etcdutl snapshot status $REBUILD.db -w table &&
   OLD=$(etcdutl snapshot status $REBUILD.db -w fields | sed -n 's/^"Revision" : //p') &&
   echo $(($(date +%s) * 10000 - OLD)) | tee $REBUILD.bump && echo REBUILD=$REBUILD
 
 # Restore the same file for every member. Where the disk is empty, mv finds nothing to move.
+# 每個成員都從同一個檔案恢復。磁碟是空的，mv就會報錯，可以忽略。
 for m in m1 m2 m3; do
   . ./$m.env
   systemctl disable --now $UNIT && mv $DATA/member $NAME-$(date +%Y%m%d-%H%M%S)-old || true
