@@ -13,12 +13,13 @@
 //	shop.yml             the shop's configuration file
 //	backups/             last night's backup
 //
-// The drill never looks at which commands were typed. It judges only their results, so any repair that works
-// is accepted. The shop remembers every write that the cluster has acknowledged, which is how the postmortem
-// can tell what a repair has cost.
+// The drill never looks at which commands were typed. It judges their results: what has run, and what the files
+// will do at the next start. The shop remembers every write that the cluster has acknowledged, which is how the
+// postmortem can tell what a repair has cost.
 //
 // Start reading with drill.go, which sets a drill up and runs it. Then read shop.go, and health.go, which
 // decides whether the service is back. history.go records what has happened, and writes the postmortem.
+// settings.go records how each program was started, and leftovers.go finds those that outlive the drill.
 //
 // The remaining files give away the causes, so play the drills before you read them. faults.go and service.go
 // cause the incidents, and the package incident has their texts and their model solutions.

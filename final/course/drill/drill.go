@@ -6,10 +6,8 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -40,6 +38,9 @@ type Config struct {
 
 	// BasePort is the first member's client port, or 0 for any free ports; see localcluster.Config.
 	BasePort int
+
+	// Language is the language of what the drill prints in the reader's shell, and of its errors.
+	Language lang.Language
 }
 
 // A Drill is an incident in progress. Its methods are safe for concurrent use.
@@ -51,10 +52,11 @@ type Drill struct {
 	shop       *shop
 	units      map[string]localcluster.Unit
 	stopUnits  func()
+	clusterID  uint64 // before the incident
 
 	// These fields are set by the incident, before the drill begins to observe.
 	unavoidable map[string]bool          // the keys whose last write is lost even with the best repair
-	emptied     map[string]ids.ID        // the old IDs of the members whose logs were destroyed, by name
+	emptied     []string                 // the names of the members whose logs were destroyed
 	damaged     ids.ID                   // the ID of the member whose database was damaged, or 0
 	meanwhile   func(context.Context)    // runs until the drill is finished; may be nil
 	unresolved  func() (lang.Text, bool) // says what else keeps the incident open; may be nil
@@ -67,10 +69,13 @@ type Drill struct {
 
 	mu      sync.Mutex
 	history history
+	starts  map[string]start // by the unit's name
 }
 
 // setupTimeout limits the time from an empty directory to the incident. It usually takes a few seconds.
 const setupTimeout = 2 * time.Minute
+
+var setupFailed = lang.Text{EN: "setting up the drill in %s: %w", ZH: "沒能在%s裡準備好演練：%w"}
 
 // Start sets up a cluster and the shop, causes the incident, and begins to observe. The caller must call Close.
 func Start(ctx context.Context, cfg Config) (*Drill, error) {
@@ -80,26 +85,27 @@ func Start(ctx context.Context, cfg Config) (*Drill, error) {
 	d := &Drill{
 		Config:    cfg,
 		fault:     faults[cfg.Incident.Name],
-		emptied:   map[string]ids.ID{},
+		starts:    map[string]start{},
 		stopUnits: func() {},
 		cancel:    func() {},
 	}
 	for _, step := range []func(context.Context) error{d.startCluster, d.equip, d.prepareShop, d.strike, d.begin} {
 		if err := step(ctx); err != nil {
 			d.Close()
-			return nil, fmt.Errorf("setting up the drill in %s: %w", cfg.Dir, err)
+			return nil, fmt.Errorf(setupFailed.In(cfg.Language), cfg.Dir, err)
 		}
 	}
 	return d, nil
 }
 
 // Close stops everything that the drill has started, and leaves the files in place. It may be called repeatedly.
-func (d *Drill) Close() {
+// It returns the drill's programs that the reader has left running, and the members' addresses that are still in use.
+func (d *Drill) Close() []string {
 	d.cancel()
 	d.running.Wait()
 	d.stopUnits()
 	if d.cluster == nil {
-		return
+		return nil
 	}
 
 	for _, m := range d.cluster.Members() {
@@ -109,23 +115,7 @@ func (d *Drill) Close() {
 		unit.Stop()
 	}
 	d.cluster.Close()
-	d.killScratchMember()
-}
-
-// killScratchMember kills a scratch member that the reader has left running. It checks the arguments of each
-// process in the runbook's scratch.pid, because an old ID may belong to another program by now.
-func (d *Drill) killScratchMember() {
-	pids, _ := os.ReadFile(d.path("scratch.pid")) // usually, there is no such file
-	for field := range strings.FieldsSeq(string(pids)) {
-		args, _ := exec.Command("ps", "-ww", "-o", "args=", "-p", field).Output()
-		pid, err := strconv.Atoi(field)
-		if err != nil || !strings.Contains(string(args), "/bin/etcd --data-dir scratch ") {
-			continue
-		}
-		if process, err := os.FindProcess(pid); err == nil {
-			_ = process.Kill() // it may just have exited
-		}
-	}
+	return d.leftovers()
 }
 
 func (d *Drill) path(name string) string { return filepath.Join(d.Dir, name) }
@@ -262,12 +252,17 @@ etcdctl=%s
 
 # Only the errors pass through sed. Descriptor 3 carries the output around it, and 4 the exit status.
 hold_back() {
-  LC_ALL=C sed '/^hint: /s/ → .*/ → (to see the advice, type hint in the terminal that started the drill)/'
+  LC_ALL=C sed '/^hint: /s/ → .*/ → %s/'
 }
 exec 3>&1
 status=$({ { "$etcdctl" "$@" 2>&1 >&3 3>&- 4>&-; echo $? >&4; } | hold_back >&2; } 4>&1)
 exit "${status:-1}"
 `
+
+var adviceIsHeldBack = lang.Text{
+	EN: "(to see the advice, type hint in the terminal that started the drill)",
+	ZH: "（想看修復建議，就在啟動演練的終端機裡輸入hint）",
+}
 
 // ShowAdvice lets the reader's etcdctl suggest repairs from now on, as it does outside a drill.
 func (d *Drill) ShowAdvice() error { return os.WriteFile(d.path("bin/etcdctl.advice"), nil, 0o600) }
@@ -278,7 +273,8 @@ func (d *Drill) equip(context.Context) error {
 	for name, program := range d.Programs {
 		file := d.path("bin/" + name)
 		if name == "etcdctl" {
-			err = errors.Join(err, os.WriteFile(file, fmt.Appendf(nil, etcdctlScript, quote(program)), 0o700))
+			script := fmt.Appendf(nil, etcdctlScript, quote(program), adviceIsHeldBack.In(d.Language))
+			err = errors.Join(err, os.WriteFile(file, script, 0o700))
 		} else {
 			err = errors.Join(err, os.Symlink(program, file))
 		}
@@ -322,7 +318,7 @@ func (d *Drill) endpoints() string {
 
 // prepareShop configures the shop, and gives it a past: yesterday's orders, last night's backup, and today's orders.
 func (d *Drill) prepareShop(ctx context.Context) error {
-	d.shop = newShop(d.Dir)
+	d.shop = &shop{dir: d.Dir, language: d.Language, acknowledged: map[string]string{}}
 	d.units = map[string]localcluster.Unit{"m1": d.m1, "m2": d.m2, "m3": d.m3, "shop": d.shop}
 
 	settings := "endpoints: " + d.endpoints() + "\n"
@@ -381,14 +377,16 @@ func (d *Drill) strike(ctx context.Context) error {
 		return err
 	}
 
+	var seen observation
 	err := poll(ctx, "the shop and the members to settle", func() bool {
-		seen := d.observe(ctx)
+		seen = d.observe(ctx)
 		_, hasProblem := seen.problem()
 		return !hasProblem && d.shop.staleKeys(seen.members[0].data) == 0
 	})
 	if err != nil {
 		return err
 	}
+	d.clusterID = seen.members[0].status.Header.ClusterId
 	return d.fault.strike(d, ctx)
 }
 
@@ -414,11 +412,10 @@ func sleep(ctx context.Context, duration time.Duration) bool {
 
 // begin hands the cluster over to the reader.
 func (d *Drill) begin(ctx context.Context) error {
-	stop, err := localcluster.ServeUnits(d.path("systemctl.sock"), d.units)
-	if err != nil {
-		return err
+	for name, unit := range d.units {
+		d.recordStart(name)
+		d.units[name] = recordedUnit{unit, name, d}
 	}
-	d.stopUnits = stop
 
 	// The first report should already show the incident, and its effect on the shop.
 	d.history.began = time.Now()
@@ -426,6 +423,12 @@ func (d *Drill) begin(ctx context.Context) error {
 		return err
 	}
 	d.check(ctx)
+
+	stop, err := localcluster.ServeUnits(d.path("systemctl.sock"), d.units)
+	if err != nil {
+		return err
+	}
+	d.stopUnits = stop
 
 	ctx, d.cancel = context.WithCancel(context.Background())
 	if d.meanwhile != nil {

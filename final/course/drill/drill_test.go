@@ -71,6 +71,10 @@ type player struct {
 }
 
 func play(t *testing.T, name string, programs map[string]string) player {
+	return playIn(t, lang.English, name, programs)
+}
+
+func playIn(t *testing.T, language lang.Language, name string, programs map[string]string) player {
 	if !CanPlay(incident.Find(name)) {
 		t.Skip("strace is not installed, or may not trace a process")
 	}
@@ -81,9 +85,10 @@ func play(t *testing.T, name string, programs map[string]string) player {
 
 	began := time.Now()
 	cfg := Config{Incident: incident.Find(name), IsSecret: true, Dir: dir, Root: root, Programs: programs}
+	cfg.Language = language
 	d, err := Start(t.Context(), cfg)
 	require.NoError(t, err)
-	t.Cleanup(d.Close)
+	t.Cleanup(func() { d.Close() })
 	t.Logf("ready after %.1f s: %s", time.Since(began).Seconds(), d.Report().Sentence.EN)
 	return player{d, t, "sh"}
 }
@@ -229,6 +234,14 @@ func TestEtcdctlHoldsBackItsAdvice(t *testing.T) {
 
 	require.NoError(t, p.ShowAdvice())
 	require.Contains(t, p.run(status), "etcdctl defrag")
+}
+
+func TestTheShellOfADrillSpeaksItsLanguage(t *testing.T) {
+	t.Parallel()
+	p := playIn(t, lang.Simplified, "writes-fail", ourPrograms(t))
+	p.await(alarmIsActive)
+	require.Contains(t, p.run("etcdctl endpoint status"), "→ （想看修复建议")
+	require.Contains(t, p.run("echo : >shop.yml; ! systemctl restart shop"), "网店无法启动")
 }
 
 // The model solution of each drill must repair the cluster, without losing any write that could have been saved.

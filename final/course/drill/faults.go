@@ -25,6 +25,9 @@ type fault struct {
 	strike   func(*Drill, context.Context) error
 	settings []setting // for all members, in addition to the usual ones
 	usesTLS  bool
+
+	// needsRebuild is true if no majority is left, so that the runbook stops all members and rebuilds the cluster.
+	needsRebuild bool
 }
 
 // faults holds the cause of each incident, by the incident's name.
@@ -32,8 +35,8 @@ var faults = map[string]fault{
 	"writes-fail":     {strike: (*Drill).fillDatabase, settings: []setting{{"quota-backend-bytes", "8388608"}}},
 	"member-down":     {strike: (*Drill).loseOneDisk},
 	"sluggish":        {strike: (*Drill).slowDownDisk},
-	"no-leader":       {strike: (*Drill).loseTwoDisks},
-	"all-down":        {strike: (*Drill).loseAllDisks},
+	"no-leader":       {strike: (*Drill).loseTwoDisks, needsRebuild: true},
+	"all-down":        {strike: (*Drill).loseAllDisks, needsRebuild: true},
 	"no-prices":       {strike: (*Drill).deletePrices},
 	"cannot-connect":  {strike: (*Drill).expireCertificates, usesTLS: true},
 	"wrong-price":     {strike: (*Drill).flipBit, settings: []setting{{"snapshot-count", "1000"}}},
@@ -50,9 +53,10 @@ func CanPlay(story *incident.Incident) bool {
 }
 
 // destroy kills members and empties their disks.
-func destroy(members ...*localcluster.Member) (err error) {
+func (d *Drill) destroy(members ...*localcluster.Member) (err error) {
 	for _, m := range members {
 		m.Kill()
+		d.emptied = append(d.emptied, m.Name)
 		err = errors.Join(err, emptyDirectory(m.Dir))
 	}
 	return err
@@ -82,13 +86,11 @@ func (d *Drill) loseOneDisk(ctx context.Context) error {
 	if err := d.makeLeader(ctx, d.m1); err != nil {
 		return err
 	}
-	d.emptied[d.m2.Name] = d.m2.ID
-	return destroy(d.m2)
+	return d.destroy(d.m2)
 }
 
 func (d *Drill) loseTwoDisks(context.Context) error {
-	d.emptied[d.m1.Name], d.emptied[d.m2.Name] = d.m1.ID, d.m2.ID
-	return destroy(d.m1, d.m2)
+	return d.destroy(d.m1, d.m2)
 }
 
 func (d *Drill) loseAllDisks(context.Context) error {
@@ -99,12 +101,17 @@ func (d *Drill) loseAllDisks(context.Context) error {
 	for number := range int64(ordersToday) {
 		d.unavoidable[orderKey(ordersYesterday+number+1)] = true
 	}
-	return destroy(d.m1, d.m2, d.m3)
+	return d.destroy(d.m1, d.m2, d.m3)
 }
 
 // reportVersions is how often the job of fillDatabase has to overwrite its key. The versions add up to more than
 // the quota.
 const reportVersions = 100
+
+// The job writes salesReport once in each reportInterval.
+const reportInterval = 400 * time.Millisecond
+
+var salesReport = strings.Repeat("sales are up. ", 7000)
 
 var jobIsBack = lang.Text{
 	EN: "Writes work again, but a job that had failed is starting over. It runs for about 40 seconds.",
@@ -114,10 +121,9 @@ var jobIsBack = lang.Text{
 // fillDatabase runs a job that overwrites one large key again and again, until the quota is reached. The job then
 // keeps starting over at a slower pace, and the incident lasts until one run has succeeded.
 func (d *Drill) fillDatabase(ctx context.Context) error {
-	report := strings.Repeat("sales are up. ", 7000)
 	writeReport := func(ctx context.Context) error {
 		return withClient(d.m1, func(c *clientv3.Client) error {
-			_, err := c.Put(ctx, "/reports/sales", report)
+			_, err := c.Put(ctx, "/reports/sales", salesReport)
 			return err
 		})
 	}
@@ -126,7 +132,7 @@ func (d *Drill) fillDatabase(ctx context.Context) error {
 	d.needsCompaction = true
 	d.unresolved = func() (lang.Text, bool) { return jobIsBack, written.Load() < reportVersions }
 	d.meanwhile = func(ctx context.Context) {
-		for written.Load() < reportVersions && sleep(ctx, 400*time.Millisecond) {
+		for written.Load() < reportVersions && sleep(ctx, reportInterval) {
 			err := writeReport(ctx)
 			if err == nil {
 				written.Add(1)
@@ -161,14 +167,14 @@ func countVisits(ctx context.Context, c *clientv3.Client, visits int) error {
 }
 
 var keepsStalling = lang.Text{
-	EN: "All members respond at the moment, but the stalls are not over.",
-	ZH: "各成員眼下都有回應，但卡頓還會再來。",
+	EN: "All members respond at the moment, but the cause of the stalls is still there.",
+	ZH: "各成員眼下都有回應，但卡頓的根源還在。",
 }
 
 // slowDownDisk moves the write-ahead log of m1 to a directory in which some syncs take three seconds.
 //
 // The delay comes from strace, so it works for any server, and the server notices it as it would a real disk's.
-// strace delays only the syncs of the file at that path, so moving the log elsewhere is a real repair.
+// strace delays only the syncs of the file at that path, so the drill itself checks that no log is left on the volume.
 func (d *Drill) slowDownDisk(ctx context.Context) error {
 	d.m1.Stop()
 	dir := d.path("mnt/nfs/wal")
@@ -191,13 +197,21 @@ func (d *Drill) slowDownDisk(ctx context.Context) error {
 		return err
 	}
 
-	// The shop writes several times a second, so a log that has not changed for a while is no longer in use.
-	d.unresolved = func() (lang.Text, bool) {
-		info, err := os.Stat(segment)
-		return keepsStalling, err == nil && time.Since(info.ModTime()) < recoveryTime
-	}
+	d.unresolved = func() (lang.Text, bool) { return keepsStalling, hasActiveLog(filepath.Dir(dir)) }
 	d.meanwhile = d.preferM1
 	return d.makeLeader(ctx, d.m1)
+}
+
+// hasActiveLog reports whether a member keeps its write-ahead log anywhere below dir. The shop writes several times
+// a second, so a log that has not changed for a while is not in use.
+func hasActiveLog(dir string) (found bool) {
+	_ = filepath.Walk(dir, func(path string, info os.FileInfo, err error) error {
+		if err == nil && filepath.Ext(path) == ".wal" && time.Since(info.ModTime()) < recoveryTime {
+			found = true
+		}
+		return nil // skip what cannot be read
+	})
+	return found
 }
 
 // preferM1 is a job that keeps returning the leadership to m1. Without it, the slow disk would cause only one

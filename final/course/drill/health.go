@@ -23,9 +23,12 @@ import (
 type observation struct{ members []memberView }
 
 // A memberView is what one member said. The drill asks over the network, as a monitoring system would, so it
-// does not matter who started the member's process.
+// also sees a member that was started by hand.
 type memberView struct {
-	name   string
+	name     string
+	start    start // the latest start by systemctl before the member was asked
+	isActive bool  // whether systemctl had its process running
+
 	status *clientv3.StatusResponse // nil if the member did not respond
 	voters []uint64                 // the IDs in its member list, except for those of learners
 	size   int                      // the number of members in that list
@@ -44,7 +47,7 @@ func (d *Drill) observe(ctx context.Context) observation {
 	views := make([]memberView, len(members))
 	var asking sync.WaitGroup
 	for i, m := range members {
-		asking.Go(func() { views[i] = ask(ctx, m) })
+		asking.Go(func() { views[i] = d.ask(ctx, m) })
 	}
 	asking.Wait()
 
@@ -69,11 +72,11 @@ func (d *Drill) observe(ctx context.Context) observation {
 }
 
 // ask returns m's view, except for its data. After an error, the remaining fields stay zero.
-func ask(ctx context.Context, m *localcluster.Member) memberView {
+func (d *Drill) ask(ctx context.Context, m *localcluster.Member) memberView {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 
-	view := memberView{name: m.Name}
+	view := memberView{name: m.Name, start: d.lastStart(m.Name), isActive: m.State() == localcluster.Running}
 	_ = withClient(m, func(c *clientv3.Client) error {
 		probe, cancel := context.WithTimeout(ctx, callTimeout) // a member that is down must not delay the report
 		defer cancel()

@@ -3,6 +3,7 @@ package drill
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"time"
 
@@ -203,9 +204,29 @@ var (
 		EN: "%s is the member whose database was damaged, and it is still in service. Replace it, because you cannot know what else its disk has changed.",
 		ZH: "%s的資料庫損壞過，卻仍在提供服務。應該替換它，因為誰也不知道它的磁碟還改壞了什麼。",
 	}
-	neverCompacts = lang.Text{
-		EN: "Automatic compaction is off on %s. The job has succeeded once, but its next runs will fill any quota, or the disk. Only the leader compacts, so every member needs the setting.",
-		ZH: "%s沒有開啟自動壓縮。任務這次雖然跑完了，但以後還會再跑，配額再大也遲早會寫滿。自動壓縮只由Leader發起，所以每個成員都要加上這個參數。",
+	fillsAgain = lang.Text{
+		EN: "On %s, automatic compaction is off, or keeps more history than the quota holds. The job writes about 15 MB a minute, so its next runs will fill the quota, or the disk. Only the leader compacts, so every member needs a retention that fits into its quota twice.",
+		ZH: "%s沒有開啟自動壓縮，或者保留的歷史超出了配額。任務每分鐘寫入約15 MB，再跑下去還會把配額或磁碟寫滿。自動壓縮只由Leader發起，所以每個成員都要開啟，而且配額要裝得下兩個保留期的寫入。",
+	}
+	compactedTooSoon = lang.Text{
+		EN: "You compacted the history while the prices were missing. It held their latest values, so the runbook puts deleted keys back first.",
+		ZH: "價格還沒找回，你就壓縮了歷史，而它們最新的值就在歷史裡。按維運手冊，要先找回誤刪的鍵。",
+	}
+	notRestarted = lang.Text{
+		EN: "The files of %s were changed after the last start by systemctl. A change takes effect only at a start, so what runs may not be what the files say.",
+		ZH: "上次用systemctl啟動之後，%s的檔案又被改過。改動要重新啟動才生效，所以實際運行的和檔案裡寫的未必一致。",
+	}
+	wasForced = lang.Text{
+		EN: "%s was made a cluster of its own, with `force-new-cluster` or by removing the others. That stakes everything on one copy of the data, so the runbook forces only a scratch member.",
+		ZH: "%s曾被改成單成員叢集（用了`force-new-cluster`，或者移除了其他成員）。這等於把全部資料押在一份副本上，所以維運手冊只允許對臨時成員這樣做。",
+	}
+	lostMajority = lang.Text{
+		EN: "You stopped healthy members, so for a while fewer than two were running. The runbook stops one member at a time, while the other two keep serving.",
+		ZH: "你停掉了健康的成員，叢集一度湊不成多數派。按維運手冊，每次只能停一個成員，另外兩個要繼續提供服務。",
+	}
+	needlessRebuild = lang.Text{
+		EN: "You rebuilt the cluster, although the incident had left a majority with the right data. A rebuild discards the history, and every write that its copy lacks.",
+		ZH: "事故之後，多數成員的資料仍然完好，你卻重建了叢集。重建會丟掉全部歷史，以及所選副本中沒有的寫入。",
 	}
 	notVerifying = lang.Text{
 		EN: "`shop.yml` turns off the verification of certificates. The shop would send its orders to anyone who poses as etcd.",
@@ -213,46 +234,71 @@ var (
 	}
 )
 
-// memberSettings is the part of a member's configuration file that the postmortem looks at.
-type memberSettings struct {
-	ForceNewCluster bool   `yaml:"force-new-cluster"`
-	Retention       string `yaml:"auto-compaction-retention"`
-}
-
 // dangers lists what puts acknowledged writes at risk at this moment. The postmortem reports it even if it was
 // corrected later, and nothing was lost.
 func (d *Drill) dangers(seen observation) (all []lang.Text) {
 	if leaders := seen.leaders(); len(leaders) > 1 {
 		all = append(all, wasSplit.With(enumerate(leaders)))
 	}
+
+	running := 0
 	for _, m := range seen.members {
-		if m.data != nil && d.emptied[m.name] == ids.ID(m.status.Header.MemberId) {
+		if m.isActive || m.status != nil {
+			running++
+		}
+		if m.start.isForced || m.follows(m) && len(m.voters) == 1 {
+			all = append(all, wasForced.With(m.name))
+		}
+		lostItsLog := m.start.isEmpty || slices.Contains(d.emptied, m.name)
+		if lostItsLog && m.data != nil && d.cluster.Member(m.name).ID == ids.ID(m.status.Header.MemberId) {
 			all = append(all, oldIdentity.With(m.name))
 		}
+		if m.hash != nil && m.hash.CompactRevision > 0 && m.data[pricePrefix+"tea"] == "" {
+			all = append(all, compactedTooSoon)
+		}
+	}
+
+	// With expired certificates, no member responds, and the runbook stops such members to copy their data.
+	if running < 2 && !d.fault.needsRebuild && !d.fault.usesTLS {
+		all = append(all, lostMajority)
 	}
 	return all
 }
 
-// hazards lists the trouble that a repair has left behind, although the cluster is healthy.
+// hazards lists the trouble that a repair has left behind, although the cluster is healthy. It judges the files,
+// which decide what happens after the next start, and names each unit that was started with other settings.
 func (d *Drill) hazards(seen observation) (all []lang.Text) {
-	var growing []string
+	if !d.fault.needsRebuild && seen.members[0].status.Header.ClusterId != d.clusterID {
+		all = append(all, needlessRebuild)
+	}
+
+	var growing, changed []string
 	for _, m := range seen.members {
-		settings, _ := readYAML[memberSettings](d.path(m.name + ".yml")) // a broken file forces nothing
-		if settings.ForceNewCluster {
+		files := d.readSettings(m.name)
+		if files.isForced {
 			all = append(all, stillForced.With(m.name))
 		}
 		if d.damaged == ids.ID(m.status.Header.MemberId) {
 			all = append(all, stillDamaged.With(m.name))
 		}
-		if d.needsCompaction && (settings.Retention == "" || settings.Retention == "0") {
+		if d.needsCompaction && !files.holdsHistory() {
 			growing = append(growing, m.name)
 		}
 	}
 	if growing != nil {
-		all = append(all, neverCompacts.With(enumerate(growing)))
+		all = append(all, fillsAgain.With(enumerate(growing)))
 	}
 
-	if settings, _ := readYAML[shopSettings](d.path("shop.yml")); settings.SkipVerify {
+	for _, unit := range slices.Sorted(maps.Keys(d.units)) {
+		if d.readSettings(unit) != d.lastStart(unit).settings {
+			changed = append(changed, unit)
+		}
+	}
+	if changed != nil {
+		all = append(all, notRestarted.With(enumerate(changed)))
+	}
+
+	if d.readSettings("shop").shop.SkipVerify {
 		all = append(all, notVerifying)
 	}
 	return all

@@ -22,7 +22,52 @@ var (
 
 	restore      = incident.Find("all-down").Solution()
 	plainRestore = strings.Replace(restore, `--bump-revision "$(cat $REBUILD.bump)" --mark-compacted`, "", 1)
+
+	// rebuild follows the runbook to rebuild the cluster from the data of m3.
+	rebuild = incident.Find("no-leader").Solution()
 )
+
+// replace returns the runbook's commands that replace a member.
+func replace(name string) string {
+	return strings.NewReplacer("m2", name, name, "m2").Replace(incident.Find("member-down").Solution())
+}
+
+// force makes a member a cluster of its own, removes the setting again, and adds the other two as new members.
+func (p player) force(name string, others ...string) {
+	p.t.Helper()
+	p.run(`. ./` + name + `.env
+		systemctl stop m1 m2 m3
+		echo 'force-new-cluster: true' >>$CONFIG
+		systemctl start $UNIT
+		until etcdctl --endpoints $ME endpoint health; do sleep 1; done
+		sed -i.old '/^force-new-cluster/d' $CONFIG`)
+	for _, other := range others {
+		p.run(`. ./` + name + `.env; FORCED=$ME; . ./` + other + `.env
+			rm -rf $DATA/member
+			until etcdctl --endpoints $FORCED member add $NAME --peer-urls $PEER --learner >added; do sleep 1; done
+			cp $CONFIG whole.yml
+			sed -n 's/^ETCD_INITIAL_CLUSTER=/initial-cluster: /p' added >>$CONFIG
+			systemctl start $UNIT
+			ID=$(etcdctl --endpoints $FORCED member list | grep "$PEER," | cut -d, -f1)
+			until etcdctl --endpoints $FORCED member promote $ID; do sleep 1; done
+			mv whole.yml $CONFIG`)
+	}
+}
+
+// raiseQuota appends a quota and further settings to the file of each member, and restarts them one at a time. It
+// then clears the alarm.
+func (p player) raiseQuota(quota, settings string) {
+	p.t.Helper()
+	p.run(`for m in m1 m2 m3; do
+			. ./$m.env
+			printf 'quota-backend-bytes: ` + quota + `\n` + settings + `' >>$CONFIG
+			systemctl restart $UNIT
+			until etcdctl --endpoints $ME get any; do sleep 1; done
+		done
+		until etcdctl alarm disarm; do sleep 1; done`)
+}
+
+const keepAnHour = `auto-compaction-mode: periodic\nauto-compaction-retention: 1h\n`
 
 // mistakes lists repairs that are tempting or careless, and checks what the drill makes of each.
 var mistakes = []struct {
@@ -43,10 +88,30 @@ var mistakes = []struct {
 		p.run("sed -i.old '/^quota/d' m1.yml m2.yml; echo 'quota-backend-bytes: -1' >>m2.yml")
 
 		// m3 gets a higher quota too, but it would also compact its history.
-		p.run("sed -i.old 's/8388608/1000000000/' m3.yml; echo 'auto-compaction-retention: 1h' >>m3.yml")
+		p.run("sed -i.old 's/8388608/2000000000/' m3.yml; echo 'auto-compaction-retention: 1h' >>m3.yml")
 		p.run("systemctl restart m1 m2 m3; until etcdctl alarm disarm; do sleep 1; done")
-		want := neverCompacts.With(enumerate([]string{"m1", "m2"}))
+		want := fillsAgain.With(enumerate([]string{"m1", "m2"}))
+		require.Equal(t, []lang.Text{lostMajority, want}, p.finish(harmed).Hazards)
+	}},
+	{"writes-fail", "compaction that is only in the files is reported", func(t *testing.T, p player) {
+		p.raiseQuota("33554432", "")
+		p.run("echo 'auto-compaction-retention: 5s' | tee -a m1.yml m2.yml m3.yml")
+		want := notRestarted.With(enumerate([]string{"m1", "m2", "m3"}))
 		require.Equal(t, []lang.Text{want}, p.finish(harmed).Hazards)
+	}},
+	{"writes-fail", "a retention that the quota cannot hold is reported", func(t *testing.T, p player) {
+		p.run(`etcdctl compaction --physical $(etcdctl get any -w fields | sed -n 's/^"Revision" : //p')`)
+		p.raiseQuota("16777216", keepAnHour)
+		want := fillsAgain.With(enumerate([]string{"m1", "m2", "m3"}))
+		require.Equal(t, []lang.Text{want}, p.finish(harmed).Hazards)
+	}},
+	{"writes-fail", "a long retention is fine with a quota that holds it", func(_ *testing.T, p player) {
+		p.raiseQuota("8589934592", keepAnHour)
+		p.finish(repaired)
+	}},
+	{"writes-fail", "restarting all members together is reported", func(t *testing.T, p player) {
+		p.run(strings.Replace(p.Incident.Solution(), "restart $UNIT", "restart m1 m2 m3", 1))
+		require.Equal(t, []lang.Text{lostMajority}, p.finish(harmed).Hazards)
 	}},
 	{"writes-fail", "deleted orders count as lost", func(t *testing.T, p player) {
 		p.run("etcdctl --endpoints $M1 del /shop/orders/0000 --prefix\n" + p.Incident.Solution())
@@ -66,7 +131,11 @@ var mistakes = []struct {
 		p.run("systemctl start m2 || { tail m2.log; false; }")
 		p.await(serviceIsBack)
 		p.run(p.Incident.Solution())
-		require.Equal(t, []lang.Text{oldIdentity.With("m2")}, p.finish(harmed).Hazards)
+		require.Equal(t, []lang.Text{lostMajority, oldIdentity.With("m2")}, p.finish(harmed).Hazards)
+	}},
+	{"member-down", "forcing a new cluster is reported after the setting is gone", func(t *testing.T, p player) {
+		p.force("m1", "m2", "m3")
+		require.Subset(t, p.finish(harmed).Hazards, []lang.Text{lostMajority, wasForced.With("m1")})
 	}},
 	{"member-down", "two clusters are reported, even if they lose no write", func(t *testing.T, p player) {
 		p.run(`systemctl stop shop m1 m3
@@ -80,9 +149,8 @@ var mistakes = []struct {
 		require.Eventually(t, bothLead, timeout, checkInterval)
 		p.run("mv m1.yml.old m1.yml; mv m3.yml.old m3.yml") // only now have both surely read their settings
 
-		p.run(incident.Find("no-leader").Solution() + "systemctl start shop")
-		want := wasSplit.With(enumerate([]string{"m1", "m3"}))
-		require.Equal(t, []lang.Text{want}, p.finish(harmed).Hazards)
+		p.run(rebuild + "systemctl start shop")
+		require.Contains(t, p.finish(harmed).Hazards, wasSplit.With(enumerate([]string{"m1", "m3"})))
 	}},
 	{"member-down", "adding before removing is refused", func(t *testing.T, p player) {
 		require.Contains(t, p.run("! etcdctl --endpoints $M1 member add m4 --peer-urls http://127.0.0.1:1"), "unhealthy")
@@ -104,6 +172,20 @@ var mistakes = []struct {
 		p.staysOpen()
 		p.await(m1IsDown)
 	}},
+	{"sluggish", "another folder on the same volume is no repair", func(_ *testing.T, p player) {
+		p.run("systemctl stop m1; mv mnt/nfs/wal mnt/nfs/wal2; sed -i.old 's|nfs/wal|nfs/wal2|' m1.yml")
+		p.run("systemctl start m1")
+		p.await(keepsStalling)
+		p.staysOpen()
+	}},
+	{"sluggish", "starting over with an empty disk is reported", func(t *testing.T, p player) {
+		p.run(`systemctl stop m1; rm -r m1.etcd/member; sed -i.old '/^wal-dir/d' m1.yml
+			echo 'unsafe-rejoin-empty: true' >>m1.yml
+			for m in m2 m3; do systemctl restart $m; done
+			until etcdctl --endpoints $M2,$M3 endpoint health; do sleep 1; done
+			systemctl start m1`)
+		require.Contains(t, p.finish(harmed).Hazards, oldIdentity.With("m1"))
+	}},
 
 	{"no-leader", "restoring the backup loses today's writes", func(t *testing.T, p player) {
 		p.run(restore)
@@ -113,7 +195,11 @@ var mistakes = []struct {
 		p.run(p.Incident.Solution())
 		p.await(serviceIsBack)
 		p.run("echo 'force-new-cluster: true' >>m3.yml")
-		require.Equal(t, []lang.Text{stillForced.With("m3")}, p.finish(harmed).Hazards)
+		require.Contains(t, p.finish(harmed).Hazards, stillForced.With("m3"))
+	}},
+	{"no-leader", "forcing the survivor is reported", func(t *testing.T, p player) {
+		p.force("m3", "m1", "m2")
+		require.Contains(t, p.finish(harmed).Hazards, wasForced.With("m3"))
 	}},
 
 	{"all-down", "a restore without a higher revision leaves the cache stale", func(t *testing.T, p player) {
@@ -136,6 +222,11 @@ var mistakes = []struct {
 		p.await(ordersMissing)
 		p.staysOpen()
 	}},
+	{"all-down", "restoring one member and forcing it is reported", func(t *testing.T, p player) {
+		p.run(strings.ReplaceAll(restore, "in m1 m2 m3", "in m1"))
+		p.force("m1", "m2", "m3")
+		require.Contains(t, p.finish(harmed).Hazards, wasForced.With("m1"))
+	}},
 	{"all-down", "without the backup, nothing can be saved", func(t *testing.T, p player) {
 		require.False(t, p.Report().IsHopeless)
 		p.run(`rm -r "$PWD"`)
@@ -146,6 +237,23 @@ var mistakes = []struct {
 		p.run("etcdctl --endpoints $M1 compaction 340\n" + restore)
 		require.Equal(t, todaysWrites, p.finish(harmed).Avoidable)
 	}},
+	{"no-prices", "compacting is reported, even if the prices are typed in again", func(t *testing.T, p player) {
+		p.run("etcdctl compaction --physical 340")
+		p.check(t.Context())
+		for i, product := range products {
+			p.run("etcdctl put " + pricePrefix + product + " " + today[i])
+		}
+		require.Equal(t, []lang.Text{compactedTooSoon}, p.finish(harmed).Hazards)
+	}},
+	{"no-prices", "made-up prices count as lost", func(t *testing.T, p player) {
+		p.run("for product in " + strings.Join(products, " ") + "; do etcdctl put /shop/prices/$product 1.00; done")
+		require.Equal(t, len(products), p.finish(harmed).Avoidable)
+	}},
+	{"no-prices", "a rebuild is reported, even if it loses no write", func(t *testing.T, p player) {
+		p.run("systemctl stop shop\n" + p.Incident.Solution() + "until etcdctl --endpoints $M3 get any; do sleep 1; done")
+		p.run(rebuild + "systemctl start shop")
+		require.Equal(t, []lang.Text{lostMajority, needlessRebuild}, p.finish(harmed).Hazards)
+	}},
 
 	{"cannot-connect", "turning off verification is no repair, and is reported", func(t *testing.T, p player) {
 		p.run("sed -i.old 's/false/true/' shop.yml; systemctl restart shop")
@@ -155,12 +263,26 @@ var mistakes = []struct {
 		p.run(p.Incident.Solution())
 		require.Equal(t, []lang.Text{notVerifying}, p.finish(harmed).Hazards)
 	}},
+	{"cannot-connect", "verification that is on only in the file is reported", func(t *testing.T, p player) {
+		p.run("sed -i.old 's/false/true/' shop.yml; systemctl restart shop\n" + p.Incident.Solution())
+		p.run("mv shop.yml.old shop.yml")
+		require.Equal(t, []lang.Text{notRestarted.With("shop")}, p.finish(harmed).Hazards)
+	}},
+	{"cannot-connect", "a rebuild is reported", func(t *testing.T, p player) {
+		p.run(rebuild + p.Incident.Solution())
+		require.Equal(t, []lang.Text{needlessRebuild}, p.finish(harmed).Hazards)
+	}},
+	{"cannot-connect", "the runbook allows stopping members that do not respond", func(_ *testing.T, p player) {
+		p.run("for m in m1 m2 m3; do systemctl disable --now $m && cp -Rp $m.etcd/member $m-copy; done")
+		p.run(p.Incident.Solution() + "systemctl start m1 m2 m3")
+		p.finish(repaired)
+	}},
 
 	{"wrong-price", "replacing the good members spreads the wrong price", func(t *testing.T, p player) {
 		p.run("until grep 'tea for 18' shop.log && grep 'tea for 98' shop.log; do sleep 1; done")
 		for _, name := range []string{"m2", "m3"} {
 			p.await(dataDiffers)
-			p.run(strings.NewReplacer("m2", name, name, "m2").Replace(incident.Find("member-down").Solution()))
+			p.run(replace(name))
 		}
 		require.Equal(t, 1, p.finish(harmed).Avoidable)
 	}},
@@ -173,6 +295,10 @@ var mistakes = []struct {
 		p.run(`etcdctl compaction --physical $(etcdctl get any -w fields | sed -n 's/^"Revision" : //p')`)
 		require.Equal(t, []lang.Text{stillDamaged.With("m1")}, p.finish(harmed).Hazards)
 	}},
+	{"wrong-price", "forcing a good member is reported", func(t *testing.T, p player) {
+		p.force("m2", "m1", "m3")
+		require.Contains(t, p.finish(harmed).Hazards, wasForced.With("m2"))
+	}},
 
 	{"missing-service", "a restart helps only until the next outage", func(_ *testing.T, p player) {
 		p.run("systemctl restart payments")
@@ -183,11 +309,19 @@ var mistakes = []struct {
 		p.await(listedTooLong)
 		p.staysOpen()
 	}},
+	{"missing-service", "a fix that is gone from the source is reported", func(t *testing.T, p player) {
+		p.run(p.Incident.Solution() + "mv payments.go.old payments.go")
+		require.Equal(t, []lang.Text{notRestarted.With("payments")}, p.finish(harmed).Hazards)
+	}},
+	{"missing-service", "restarting everything is reported", func(t *testing.T, p player) {
+		p.run("systemctl restart m1 m2 m3\n" + p.Incident.Solution())
+		require.Equal(t, []lang.Text{lostMajority}, p.finish(harmed).Hazards)
+	}},
 }
 
 // A drill must not accept a careless repair as a good one. For example, it stays open if the repair does not work,
 // and its postmortem reports writes that were lost needlessly. Each row of the mistakes table tries one repair and
-// checks the outcome.
+// checks the outcome. A few rows try a repair that only resembles a mistake, and must be accepted.
 func TestTemptingRepairs(t *testing.T) {
 	testenv.Long(t)
 	for _, mistake := range mistakes {

@@ -55,6 +55,8 @@ func (d *Drill) loseLease(ctx context.Context) error {
 	return s.freeze(ctx, s.process)
 }
 
+var doesNotCompile = lang.Text{EN: "%scompiling payments.go: %w", ZH: "%spayments.go編譯失敗：%w"}
+
 // Start compiles the reader's copy of the program, and runs it.
 func (s *service) Start() error {
 	if s.State() == localcluster.Running {
@@ -66,7 +68,7 @@ func (s *service) Start() error {
 	build.Dir = d.Root                                  // so that the program can import this project's client
 	build.Env = append(os.Environ(), "GOTMPDIR="+d.Dir) // where an interrupted build leaves its files
 	if output, err := build.CombinedOutput(); err != nil {
-		return fmt.Errorf("%scompiling payments.go: %w", output, err)
+		return fmt.Errorf(doesNotCompile.In(d.Language), output, err)
 	}
 
 	leftover, _ := s.entry(context.Background()) // nil if the cluster is down

@@ -19,6 +19,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
 
+	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch04-rafthttp/transport"
 	"insideetcd/ch08-client/clientv3"
 	"insideetcd/final/localcluster"
@@ -58,6 +59,7 @@ var errStopped = errors.New("the shop is stopped")
 // [localcluster.Unit], although it runs in the drill's own process.
 type shop struct {
 	dir      string
+	language lang.Language
 	orders   atomic.Int64 // the number of the latest order
 	ordering sync.Mutex   // held during an order; the drill holds it to keep the shop from writing
 
@@ -74,10 +76,6 @@ type shop struct {
 	latest       time.Time     // when the latest order ended
 	downtime     time.Duration // until latest
 	log          []string      // the end of the log
-}
-
-func newShop(dir string) *shop {
-	return &shop{dir: dir, acknowledged: map[string]string{}, cache: map[string]string{}}
 }
 
 // shopSettings is the content of shop.yml.
@@ -120,6 +118,11 @@ func (s *shop) connect() (*clientv3.Client, error) {
 	})
 }
 
+var badShopSettings = lang.Text{
+	EN: "the shop cannot start with the settings in shop.yml: %w",
+	ZH: "shop.yml裡的設定有誤，網店無法啟動：%w",
+}
+
 // Start reads shop.yml and starts the shop.
 func (s *shop) Start() error {
 	s.mu.Lock()
@@ -129,7 +132,7 @@ func (s *shop) Start() error {
 	}
 	c, err := s.connect()
 	if err != nil {
-		return fmt.Errorf("the shop cannot start with the settings in shop.yml: %w", err)
+		return fmt.Errorf(badShopSettings.In(s.language), err)
 	}
 
 	ctx, cancel := context.WithCancel(context.Background())
