@@ -7,11 +7,13 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"io/fs"
 	"math/rand/v2"
 	"os"
 	"os/exec"
 	"os/signal"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"strings"
 	"sync/atomic"
@@ -44,6 +46,18 @@ var (
 	needsUnix   = lang.Text{
 		EN: "the drills need a Unix shell and its tools; on Windows, run them in WSL",
 		ZH: "演練需要Unix的shell和工具；在Windows上，請在WSL裡執行",
+	}
+	needsThree = lang.Text{
+		EN: "a drill needs three members that all run etcd 3.4 or later; it does not take -v",
+		ZH: "演練需要三個成員，都運行同一個程式，版本不低於etcd 3.4；不支援-v",
+	}
+	erasesDir = lang.Text{
+		EN: "-dir %s: a drill erases its directory, so choose one that is new or empty",
+		ZH: "-dir %s：演練會清空它的目錄，所以要選一個新目錄或空目錄",
+	}
+	leftRunning = lang.Text{
+		EN: "These programs or ports are still in use. The drill did not start them, so stop them yourself:\n  %s",
+		ZH: "下面的行程還在運行，或者連接埠還被占用。它們不是演練啟動的，需要你自己停掉：\n  %s",
 	}
 	settingUp = lang.Text{EN: "Setting up the cluster and the shop…", ZH: "正在準備叢集和網店……"}
 	briefing  = lang.Text{
@@ -101,7 +115,7 @@ block and whatever is marked "hosts only". Follow the drill in a browser:
 	postmortem     = lang.Text{EN: "Postmortem: %s", ZH: "事故復盤：%s"}
 	furtherReading = lang.Text{
 		EN: "The lessons:      %s, %s\nA public report:  %s\nA model solution: final/course/drill/incident/solutions/%s.sh",
-		ZH: "相關章節：%s、%s\n真實案例：%s\n參考答案：final/course/drill/incident/solutions/%s.sh",
+		ZH: "相關章節：%s、%s\n真實案例：%s\n參考答案：final/course/drill/incident/solutions/%s.sh（演練頁面上也有）",
 	}
 )
 
@@ -134,7 +148,7 @@ func runDrill(ctx context.Context, args []string, in io.Reader, out io.Writer) e
 	case !drill.CanPlay(chosen):
 		return errors.New(needsStrace.In(s.in))
 	case o.members != 3 || o.verbose || o.use[1] == useBook || !o.allRun(o.use[1]):
-		return errors.New("a drill needs three members that all run etcd 3.4 or later; it does not take -v")
+		return errors.New(needsThree.In(s.in))
 	}
 
 	// If the output is a pipe whose reader has exited, keep running, and clean up as usual.
@@ -182,10 +196,10 @@ func listDrills(s *screen, o options) {
 // drillConfig builds the programs, and chooses the directory.
 func drillConfig(ctx context.Context, o options, s *screen) (cfg drill.Config, err error) {
 	if files, _ := os.ReadDir(o.dir); len(files) > 0 {
-		return cfg, fmt.Errorf("-dir %s: a drill erases its directory, so choose one that is new or empty", o.dir)
+		return cfg, fmt.Errorf(erasesDir.In(s.in), o.dir)
 	}
 
-	cfg.BasePort = o.port
+	cfg.BasePort, cfg.Language = o.port, s.in
 	cfg.Root, err = companion.FindProject(o.root)
 	if err != nil {
 		return cfg, err
@@ -243,18 +257,24 @@ func playDrills(ctx context.Context, cfg drill.Config, o options, s *screen, typ
 		return o.withPortAdvice(err)
 	}
 	current.Store(d)
-	defer func() { current.Load().Close() }()
+	closeDrill := func() {
+		if left := current.Load().Close(); left != nil {
+			s.show(fmt.Sprintf(leftRunning.In(s.in), strings.Join(left, "\n  ")))
+		}
+	}
+	defer closeDrill()
 
 	project, _ := companion.OpenProject(o.root) // drillConfig has found it
 	report := func() incident.Report { return current.Load().Report() }
-	page, stopServing, err := servePages(o, companion.Options{Project: project, Drill: report}, s)
+	files := drillFiles{project.(fs.ReadLinkFS)}
+	page, stopServing, err := servePages(o, companion.Options{Project: files, Drill: report}, s)
 	if err != nil {
 		return err
 	}
 	defer stopServing()
 
 	for again := playDrill(ctx, d, page, s, typed); again; {
-		current.Load().Close()
+		closeDrill()
 		s.say(settingUp)
 		d, err := drill.Start(ctx, cfg)
 		if err != nil && ctx.Err() == nil { // for example, a member that the user started by hand still has its port
@@ -270,6 +290,28 @@ func playDrills(ctx context.Context, cfg drill.Config, o options, s *screen, typ
 	}
 	s.say(stopping)
 	return nil
+}
+
+// drillFiles holds the project's files as the pages of a drill show them. Whatever they let the reader copy from the
+// runbook works in the drill.
+type drillFiles struct{ fs.ReadLinkFS }
+
+var (
+	hostsOnlyLine = regexp.MustCompile(`.*# hosts only\r?\n`)
+
+	// hostsOnlyBlock matches the beginning of the blocks that need a real host's files or programs.
+	hostsOnlyBlock = regexp.MustCompile("```sh (variables|requests|certificate)")
+)
+
+// ReadFile implements [fs.ReadFileFS]. It turns the runbook's blocks for hosts into plain text, which has no Copy
+// button, and removes the lines for hosts from the others.
+func (f drillFiles) ReadFile(name string) ([]byte, error) {
+	text, err := fs.ReadFile(f.ReadLinkFS, name)
+	if strings.HasPrefix(name, "final/deploy/RUNBOOK") {
+		text = hostsOnlyLine.ReplaceAll(text, nil)
+		text = hostsOnlyBlock.ReplaceAll(text, []byte("```text"))
+	}
+	return text, err
 }
 
 // nextLine returns the next line that the user types, or "" if there will be none.

@@ -4,17 +4,21 @@ package main
 
 import (
 	"fmt"
+	"html"
 	"io"
 	"net"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/testenv"
 	"insideetcd/final/course/drill/incident"
 )
@@ -35,6 +39,7 @@ func TestTheDrillsAreListedAndMistakesAreRefused(t *testing.T) {
 		"a drill erases its directory": {"no-leader", "-dir", dir},
 	} {
 		require.ErrorContains(t, runDrill(t.Context(), append(args, "-lang", "en"), nil, io.Discard), want)
+		require.Regexp(t, "演练", runDrill(t.Context(), append(args, "-lang", "zh-CN"), nil, io.Discard))
 	}
 	require.FileExists(t, filepath.Join(dir, "thesis"))
 }
@@ -78,4 +83,64 @@ func TestADrillCanBeRepeatedAndLeavesNothingBehind(t *testing.T) {
 		_, err := net.Dial("tcp", address)
 		require.Error(t, err, "the member at %s is still running", address)
 	}
+}
+
+// copyable returns the text of each block that has a Copy button on the page at url.
+func copyable(t *testing.T, url string) (blocks []string) {
+	response, err := http.Get(url)
+	require.NoError(t, err)
+	defer response.Body.Close()
+	page, err := io.ReadAll(response.Body)
+	require.NoError(t, err)
+
+	block := regexp.MustCompile(`(?s)<pre class="command"><code[^>]*>(.*?)</code>`)
+	for _, m := range block.FindAllStringSubmatch(string(page), -1) {
+		blocks = append(blocks, html.UnescapeString(m[1]))
+	}
+	require.NotEmpty(t, blocks, url)
+	return blocks
+}
+
+// The test plays in Chinese. It copies the runbook's blocks from the drill's page, and pastes them for two members
+// in one shell. It then starts a member by hand, and a scratch member in a subfolder, and quits. The drill must end
+// the scratch member, and name the other one.
+func TestADrillWithPastedBlocksAndMembersStartedByHand(t *testing.T) {
+	testenv.Long(t)
+	t.Parallel()
+	c := launch(t, runDrill, "all-down", "-lang", "zh-CN", "-port", "0")
+	dir := c.await(`\. '(.*)/env'`)[1]
+	site := c.await(`http://[^/\s]+`)[0]
+
+	var blocks []string
+	for _, l := range lang.All {
+		blocks = copyable(t, site+"/"+l.String()+"/"+l.Document("final/deploy/RUNBOOK"))
+		require.NotRegexp(t, `hosts only|\$PKI|/etc/|dumplogs`, strings.Join(blocks, ""), l)
+	}
+	find := func(text string) string {
+		return blocks[slices.IndexFunc(blocks, func(block string) bool { return strings.Contains(block, text) })]
+	}
+	shell := func(script string) *exec.Cmd {
+		cmd := testenv.Command(t.Context(), "sh", "-ec", ". ./env\n"+script)
+		cmd.Dir = dir
+		return cmd
+	}
+	run := func(script string) {
+		output, err := shell(script).CombinedOutput()
+		require.NoError(t, err, "%s", output)
+	}
+	restore := find("--bump-revision")
+	run("SNAPSHOT=backups/last-night.db\n" + find("echo REBUILD=") + restore + ". ./m2.env\n" + restore)
+	require.DirExists(t, filepath.Join(dir, "m2.etcd/member/wal"))
+
+	member := shell(`exec "$DRILL/bin/etcd" --config-file m1.yml`)
+	scratch := shell(`mkdir sub; cd sub; exec "$DRILL/bin/etcd" --data-dir scratch --listen-peer-urls unix://scratch:0 \
+		--listen-client-urls $SCRATCH --advertise-client-urls $SCRATCH`)
+	require.NoError(t, member.Start())
+	require.NoError(t, scratch.Start())
+	run("systemctl start m2; etcdctl --dial-timeout 1m --command-timeout 1m get any")
+	run("etcdctl --endpoints $SCRATCH --dial-timeout 1m --command-timeout 1m get any")
+
+	c.quit()
+	require.Regexp(t, fmt.Sprintf(`需要你自己停掉：\n  PID %d: .*m1.yml\n  127.0.0.1:\d+\n`, member.Process.Pid), c.String())
+	require.ErrorContains(t, scratch.Wait(), "killed")
 }
