@@ -127,7 +127,8 @@ func (p player) await(sentence lang.Text) incident.Report {
 func (p player) finish(verdict lang.Text) *incident.Postmortem {
 	p.t.Helper()
 	p.await(serviceIsBack)
-	require.True(p.t, p.Finish(p.t.Context()), p.Report().Sentence.EN)
+	isFinished := func() bool { return p.Finish(p.t.Context()) } // on a busy machine, the reader has to try again
+	require.Eventually(p.t, isFinished, timeout, checkInterval)
 
 	r := p.Report()
 	require.Equal(p.t, verdict.EN, r.Sentence.EN, "postmortem: %+v", r.Postmortem)

@@ -218,7 +218,7 @@ var (
 	}
 	wasForced = lang.Text{
 		EN: "%s was made a cluster of its own, with `force-new-cluster` or by removing the others. That stakes everything on one copy of the data, so the runbook forces only a scratch member.",
-		ZH: "%s曾被改成單成員叢集（用了`force-new-cluster`，或者移除了其他成員）。這等於把全部資料押在一份副本上，所以維運手冊只允許對臨時成員這樣做。",
+		ZH: "%s曾被改成單成員叢集（用了`force-new-cluster`，或者移除了其他成員）。這樣一來，資料就只剩一份副本，所以維運手冊只允許對臨時成員這樣做。",
 	}
 	lostMajority = lang.Text{
 		EN: "You stopped healthy members, so for a while fewer than two were running. The runbook stops one member at a time, while the other two keep serving.",
