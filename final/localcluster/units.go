@@ -12,6 +12,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"insideetcd/ch01-intro/support/lang"
 )
 
 // A Unit is a program that can be started and stopped, such as a [Member]. The name comes from systemd.
@@ -26,8 +28,8 @@ const startupTime = time.Second
 
 // ServeUnits lets the command in systemctl/ start and stop the given units, by name, until stop is called. It
 // listens on a Unix socket at the given path, which web pages cannot reach. Once stop has returned, no
-// command is in progress.
-func ServeUnits(socket string, units map[string]Unit) (stop func(), err error) {
+// command is in progress. The errors that the command prints are in language l.
+func ServeUnits(socket string, units map[string]Unit, l lang.Language) (stop func(), err error) {
 	listener, err := net.Listen("unix", socket)
 	if err != nil {
 		return nil, fmt.Errorf("%w; if the path is too long for a socket, choose a shorter directory", err)
@@ -38,7 +40,7 @@ func ServeUnits(socket string, units map[string]Unit) (stop func(), err error) {
 	server.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		oneAtATime.Lock()
 		defer oneAtATime.Unlock()
-		if err := systemctl(w, units, r.URL.Query()["arg"]); err != nil {
+		if err := systemctl(w, units, r.URL.Query()["arg"], l); err != nil {
 			http.Error(w, err.Error(), http.StatusBadRequest)
 		}
 	})
@@ -46,11 +48,23 @@ func ServeUnits(socket string, units map[string]Unit) (stop func(), err error) {
 	return func() { _ = server.Shutdown(context.Background()) }, nil
 }
 
+var (
+	unitsUsage = lang.Text{
+		EN: "usage: systemctl start|stop|restart|status UNIT...\n" +
+			"       systemctl enable|disable --now UNIT...\nThe units are: %s",
+		ZH: "用法：systemctl start|stop|restart|status UNIT...\n" +
+			"      systemctl enable|disable --now UNIT...\n可用的UNIT：%s",
+	}
+	unitExited = lang.Text{
+		EN: "%s has exited; for the reason, run: tail %[1]s.log",
+		ZH: "%s已經退出，查看原因：tail %[1]s.log",
+	}
+)
+
 // systemctl executes a command such as "restart m1 m2".
-func systemctl(out io.Writer, units map[string]Unit, args []string) error {
+func systemctl(out io.Writer, units map[string]Unit, args []string, l lang.Language) error {
 	all := slices.Sorted(maps.Keys(units))
-	usage := fmt.Errorf("usage: systemctl start|stop|restart|status UNIT...\n"+
-		"       systemctl enable|disable --now UNIT...\nThe units are: %s", strings.Join(all, " "))
+	usage := fmt.Errorf(unitsUsage.In(l), strings.Join(all, " "))
 	args = simplify(args)
 	if len(args) == 1 && args[0] == "status" {
 		args = append(args, all...)
@@ -73,7 +87,7 @@ func systemctl(out io.Writer, units map[string]Unit, args []string) error {
 		}
 	}
 	if verb == "start" || verb == "restart" {
-		return startUnits(units, names)
+		return startUnits(units, names, l)
 	}
 	return nil
 }
@@ -98,7 +112,7 @@ func simplify(args []string) []string {
 var activeStates = map[State]string{Running: "active", Stopped: "inactive", Killed: "failed", Ended: "failed"}
 
 // startUnits starts the named units, and returns an error for each one that exits right away.
-func startUnits(units map[string]Unit, names []string) error {
+func startUnits(units map[string]Unit, names []string, l lang.Language) error {
 	for _, name := range names {
 		if err := units[name].Start(); err != nil {
 			return err
@@ -109,7 +123,7 @@ func startUnits(units map[string]Unit, names []string) error {
 	var errs []error
 	for _, name := range names {
 		if units[name].State() != Running {
-			errs = append(errs, fmt.Errorf("%s has exited; for the reason, run: tail %[1]s.log", name))
+			errs = append(errs, fmt.Errorf(unitExited.In(l), name))
 		}
 	}
 	return errors.Join(errs...)

@@ -424,7 +424,7 @@ func (d *Drill) begin(ctx context.Context) error {
 	}
 	d.check(ctx)
 
-	stop, err := localcluster.ServeUnits(d.path("systemctl.sock"), d.units)
+	stop, err := localcluster.ServeUnits(d.path("systemctl.sock"), d.units, d.Language)
 	if err != nil {
 		return err
 	}

@@ -243,6 +243,8 @@ func TestTheShellOfADrillSpeaksItsLanguage(t *testing.T) {
 	p.await(alarmIsActive)
 	require.Contains(t, p.run("etcdctl endpoint status"), "→ （想看修复建议")
 	require.Contains(t, p.run("echo : >shop.yml; ! systemctl restart shop"), "网店无法启动")
+	require.Contains(t, p.run("! systemctl start m4"), "可用的UNIT：m1")
+	require.Contains(t, p.run("echo : >m1.yml; ! systemctl restart m1"), "m1已经退出")
 }
 
 // The model solution of each drill must repair the cluster, without losing any write that could have been saved.
