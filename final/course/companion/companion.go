@@ -34,8 +34,8 @@
 //	search.go     builds the index that the browser searches
 //	site/         writes all pages as static files
 //	pages/        holds the templates, in which {{t "English" "中文"}} selects a language
-//	static/       holds the style sheet (look.css) and the JavaScript; page.js runs on every page,
-//	              player.js animates a picture, and drawings/ draws its frames
+//	static/       holds the style sheet (look.css) and the JavaScript; page.js runs on every page, place.js
+//	              keeps the reader's place, player.js animates a picture, and drawings/ draws its frames
 package companion
 
 import (
