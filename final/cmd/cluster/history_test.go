@@ -38,8 +38,8 @@ func TestDescribeExplainsTheClusterState(t *testing.T) {
 		{members(2, 1), "m1 leads term 2.", "its own majority", "2.2"},
 		{members(2, 1, 1, 1), "m1 leads term 2.", "once 2 of 3 have it", "2.2"},
 		{members(2, 1, 0, 1), "m1 leads term 2. m2 is not responding.", "2 of 3 are a majority", "2.2"},
-		{members(2, -1, 1, 1), "There is no leader. m1 is down.", "election timer", "2.1"},
-		{members(2, 1, 1, -1, -1), "There is no leader. Unavailable: 2 of 4 members.", "needs 3 of 4", "2.3"},
+		{members(2, -1, 1, 1), "No leader has a majority. m1 is down.", "election timer", "2.1"},
+		{members(2, 1, 1, -1, -1), "No leader has a majority. Unavailable: 2 of 4 members.", "needs 3 of 4", "2.3"},
 		{cutOff(members(3, 2, 2, 2), 1, 2, 1), "m2 leads term 3. m1 is cut off.", "m1 still believes", "2.3"},
 		{behind, "m1 leads term 3. m3 is cut off and 3 entries behind.", "has reached term 7", "2.5.3"},
 	} {

@@ -84,7 +84,7 @@ func trouble(m moment, one member, in lang.Language) string {
 // These texts are the parts of a [sentence]. In English, those that follow another part begin with a space.
 var (
 	leads      = lang.Text{EN: "%s leads term %d.", ZH: "%s是任期%d的Leader。"}
-	noneLeads  = lang.Text{EN: "There is no leader.", ZH: "現在沒有Leader。"}
+	noneLeads  = lang.Text{EN: "No leader has a majority.", ZH: "現在沒有得到多數支持的Leader。"}
 	isDown     = lang.Text{EN: " %s is down.", ZH: "%s沒有在執行。"}
 	isSilent   = lang.Text{EN: " %s is not responding.", ZH: "%s沒有回應。"}
 	isCut      = lang.Text{EN: " %s is cut off.", ZH: "%s已斷線。"}

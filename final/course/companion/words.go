@@ -164,8 +164,8 @@ var paneWords = map[string]lang.Text{
 	"commitKey":   {EN: "committed up to here", ZH: "已提交到這裡"},
 	"matchKey":    {EN: "confirmed to the leader", ZH: "已向Leader確認"},
 	"gestures": {
-		EN: "Click a server or a message, or drag to draw a wall.",
-		ZH: "點擊節點或訊息；在節點之間拖出一條線，即可切斷網路。",
+		EN: "Click a server or a message, or drag sideways to draw a wall.",
+		ZH: "點擊節點或訊息；在節點之間橫著拖出一條線，即可切斷網路。",
 	},
 	"paused":     {EN: "The clock is paused. Press ▶ to let it run.", ZH: "時鐘已暫停，按▶繼續。"},
 	"leads":      {EN: "{} leads. A write needs a majority: {} of {}.", ZH: "{}是Leader。寫入需要多數節點確認（{}個，共{}個）。"},

@@ -68,6 +68,17 @@ func TestEveryCueOnAPhone(t *testing.T) {
 	}
 }
 
+// On a phone that is on its side, the playground's buttons and its whole picture share the first screen.
+func TestThePlaygroundOnItsSide(t *testing.T) {
+	b := newTab(t, pages)
+	b.use(landscape)
+	b.open("/zh-CN/playground?step=9999")
+	b.click("#write")
+	b.waitFor(`location.search.includes("propose") && %s`, isDrawnAtItsSize)
+	assert.Less(t, eval[float64](b, `$(".stage").getBoundingClientRect().bottom + scrollY`), float64(landscape.height))
+	assert.Empty(t, append(eval[[]string](b, illegible), b.overlaps(".stage [data-log] text")...))
+}
+
 // checkCue shows the nth cue of the page, counting from 0, and checks that its picture is legible.
 func (b *tab) checkCue(n int, screenshot string) {
 	eval[any](b, fmt.Sprintf(`$$(".cue")[%d].click()`, n))

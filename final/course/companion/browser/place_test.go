@@ -224,6 +224,23 @@ func TestALinkWithinAPageCanBeUndone(t *testing.T) {
 	}
 }
 
+// On a phone, the code is far below the text that links to its lines.
+func TestALinkToALineOfCodeCanBeUndone(t *testing.T) {
+	const link = "#stop4 li:nth-child(2) a[href*='#L']"
+	b := newTab(t, pagesWithEtcd(t))
+	b.use(phone)
+	b.open("/en/ch03-etcdraft/book/en/3.1.4.md#stop4")
+	b.scroll(eval[float64](b, fmt.Sprintf(`Math.round($(%q).getBoundingClientRect().top - 500)`, link)))
+	want := b.settledView()
+	before := b.address()
+
+	b.click(link)
+	b.waitFor(`!location.href.endsWith(%q)`, before)
+	b.waitFor(`$(%q).matches(".pointed")`, link)
+	eval[any](b, `history.back()`)
+	b.waitView(want, "Back")
+}
+
 // An address that names an element shows that element, also after a reload. If the element or the paragraph does not
 // exist, it shows the nearest one.
 func TestAddressesThatNameAPlace(t *testing.T) {
@@ -295,6 +312,12 @@ func TestALectureWithARemoteControl(t *testing.T) {
 		b.reload()
 		waitSlide(27)
 		b.press(kb.PageDown)
+		waitSlide(28)
+
+		b.click("[data-node=S1] circle") // opens a menu
+		b.press(kb.PageDown)
+		waitSlide(29)
+		b.press(kb.PageUp)
 		waitSlide(28)
 
 		eval[any](b, `$(".transport input").focus()`)

@@ -3,9 +3,10 @@
 // an excerpt of code. In a walk, the module switches between the versions of each excerpt, and
 // scrolls to the lines that the text links to. See pages/etcd.html for the markup.
 
-import { $, $$, recall, remember } from "./page.js";
+import { $, $$, isInView, recall, remember } from "./page.js";
 import { setUpRecordings } from "./etcd-lines.js";
 import { setUpNames } from "./etcd-names.js";
+import { scroller } from "./place.js";
 import { awaitWork } from "./server.js";
 
 // ---------- The download ----------
@@ -99,6 +100,9 @@ for (const link of $$("section :is(p, li, td) > a, section p > * > a")) {
 
 let currentLink;
 
+// In a single column, the code is below the text, and scrolls with it.
+const isCodeInText = () => scroller() === document.documentElement;
+
 // point highlights a link in the text and the line of code that it leads to, and scrolls the code
 // so that the line is visible.
 function point(link) {
@@ -125,6 +129,8 @@ for (const [link, line] of lines) {
     const { version } = line.closest("[data-version]").dataset;
     if (!visit(event, line.closest(".versions"), version)) return;
     point(link);
+    if (isCodeInText()) history.pushState(null, ""); // Back returns to the link.
+
     // An entry in the list of functions is about the lines that follow, so leave room for them.
     line.scrollIntoView({ block: link.closest("#functions") ? "start" : "center" });
   };
@@ -134,6 +140,9 @@ for (const [link, line] of lines) {
 // The reader is assumed to be looking at the y coordinate readingLine, so the last link above it is
 // chosen, or else the section's first link. read.js calls followReader as the reader scrolls.
 export function followReader(section, readingLine) {
+  // The reader may have followed a link down to its line.
+  if (isCodeInText() && currentLink && isInView(lines.get(currentLink))) return;
+
   const isReadable = link => section.contains(link) && !link.closest("details:not([open])");
   const links = [...lines.keys()].filter(isReadable);
   point(links.findLast(link => link.getBoundingClientRect().top <= readingLine) ?? links[0]);

@@ -102,7 +102,10 @@ export function Menu({ menu, run, step, say, on }) {
   const ref = useRef();
   useLayoutEffect(() => showNextTo(ref.current, box), []);
 
-  function moveFocus(event) {
+  function handleKey(event) {
+    // A lecturer's remote control has no other keys, so these close the menu, and turn the slide.
+    if (event.key.startsWith("Page")) ref.current.close();
+
     const direction = arrowDirections[event.key];
     if (!direction) return;
     const buttons = [...ref.current.querySelectorAll("button")];
@@ -140,7 +143,7 @@ export function Menu({ menu, run, step, say, on }) {
       ref=${ref}
       aria-label=${label}
       onclose=${() => on.menu(null)}
-      onkeydown=${moveFocus}
+      onkeydown=${handleKey}
       onclick=${closeOnBackdrop}
     >
       <h3>${label}</h3>
