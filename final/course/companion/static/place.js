@@ -219,7 +219,7 @@ for (const link of $$("#languages a")) {
 addEventListener("DOMContentLoaded", () => {
   restorePlace();
   new ResizeObserver(handleResize).observe(document.body);
-  addEventListener("hashchange", restorePlace);
+  addEventListener("popstate", restorePlace); // A link within the page also sends this.
   addEventListener("scroll", () => innerWidth === knownWidth && handleScroll(), true);
   addEventListener("click", catchUp, true);
   addEventListener("keydown", catchUp, true);
