@@ -204,8 +204,7 @@ function Transport(props) {
         <${Icon} d=${icons.next} />
       </button>
       ${props.isPlayground && html`<${Speed} ...${props} />`}
-      <span class="count"
-        ><b>${skipped + step}</b><span class="quiet"> / ${end}</span></span>
+      <span class="count"><b>${skipped + step}</b><span class="quiet"> / ${end}</span></span>
       <input
         class=${needsSlider ? "" : "narrow"}
         type="range"
