@@ -64,7 +64,7 @@ func (b *tab) checkPhases(p walk.Path, l lang.Language) {
 	assert.NotEmpty(b.t, p.Steps[0].Phase, "%s must begin with a phase", where)
 	assert.Equal(b.t, names, eval[[]string](b, `$$(".diagram .phase").map(e => e.textContent)`), where)
 
-	assert.Empty(b.t, b.overlaps(".diagram text"), where)
+	assert.Empty(b.t, b.overlaps(".diagram svg:not(.names) text"), where)
 	assert.Empty(b.t, eval[[]string](b, `$$(".diagram .phase").filter(phase => {
 		const [bracket, name] = [...phase.children].map(e => e.getBoundingClientRect());
 		const rows = $(".diagram .band").getBoundingClientRect();

@@ -54,16 +54,17 @@ func TestEveryCueOnAPhone(t *testing.T) {
 			if len(w.Cues) == 0 || !w.IsLesson() && !testenv.All() {
 				continue
 			}
-			for _, s := range screens {
-				b.subtest(fmt.Sprintf("%s/%s/%dx%d", l, w.ID, s.width, s.height), func(*testing.T) {
+			b.subtest(fmt.Sprint(l, "/", w.ID), func(*testing.T) {
+				b.open(fmt.Sprintf("/%s/%s", l, w.File()))
+				for _, s := range screens {
 					b.use(s)
-					b.open(fmt.Sprintf("/%s/%s", l, w.File()))
+					eval[any](b, twoFrames)
 					for n := range w.Cues {
-						b.checkCue(n, fmt.Sprintf("%s_%s_%dx%d_%d.png", l, w.ID, s.width, s.height, n+1))
+						b.checkCue(n, fmt.Sprintf("%s_%s_%dx%d_slide%d", l, w.ID, s.width, s.height, n+1))
 					}
 					assert.Zero(b.t, b.overflow())
-				})
-			}
+				}
+			})
 		}
 	}
 }
@@ -80,13 +81,31 @@ func TestThePlaygroundOnItsSide(t *testing.T) {
 }
 
 // checkCue shows the nth cue of the page, counting from 0, and checks that its picture is legible.
-func (b *tab) checkCue(n int, screenshot string) {
+func (b *tab) checkCue(n int, name string) {
 	eval[any](b, fmt.Sprintf(`$$(".cue")[%d].click()`, n))
 	b.waitFor(showsCue+` && `+isDrawnAtItsSize, n)
 
 	found := append(eval[[]string](b, `[...`+illegible+`, ...`+misfits+`]`), b.overlaps(".stage text")...)
-	assert.Empty(b.t, found, "slide %d", n+1)
+	assert.Empty(b.t, found, name)
 	if *screenshots != "" {
-		require.NoError(b.t, os.WriteFile(filepath.Join(*screenshots, screenshot), run(b, chromedp.CaptureScreenshot()), 0o600))
+		require.NoError(b.t, os.WriteFile(filepath.Join(*screenshots, name+".png"), run(b, chromedp.CaptureScreenshot()), 0o600))
 	}
+}
+
+func TestEveryLessonIsInReachOnAPhoneOnItsSide(t *testing.T) {
+	b := newTab(t, pages)
+	b.use(landscape)
+	b.open(raftLesson)
+	b.tap("#lessons summary")
+	b.swipe(400, 300, -200)
+	b.waitFor(`$("#lessons a:last-child").getBoundingClientRect().bottom < innerHeight && scrollY === 0`)
+}
+
+func TestTheRowsOfAPathKeepTheirNames(t *testing.T) {
+	b := newTab(t, pages)
+	b.use(small)
+	b.open("/en/final/course/paths/put.md")
+	b.waitFor(`$(".diagram svg")`)
+	eval[any](b, `$(".diagram").scrollBy(999, 0)`)
+	b.waitFor(`$$(".diagram text").some(e => e.textContent === "node.run" && e.getBoundingClientRect().left >= 0)`)
 }

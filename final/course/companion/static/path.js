@@ -11,6 +11,7 @@ import { $, $$ } from "./page.js";
 const rowHeight = 19;
 const namesWidth = 150;
 const minColumnWidth = 17; // A column has room for two digits.
+const narrowest = 700; // look.css shrinks the diagram to this width, and then lets it scroll.
 
 const steps = $$("section[data-goroutine]").map((section, i) => ({
   ...section.dataset,
@@ -115,13 +116,23 @@ function diagram(availableWidth) {
   const width = Math.round(namesWidth + steps.length * columnWidth);
   const xOf = step => namesWidth + (step.number - 0.5) * columnWidth;
 
+  const drawnRows = () => rows.map(row => html`<${Row} ...${{ row, width }} />`);
+  const shownWidth = Math.min(width, narrowest);
+  const names = {
+    viewBox: `0 0 ${namesWidth} ${height}`,
+    width: (namesWidth * shownWidth) / width,
+    height,
+  };
+
   return html`
     <svg class="picture" viewBox="0 0 ${width} ${height}" ...${{ width, height }}>
-      ${rows.map(row => html`<${Row} ...${{ row, width }} />`)}
+      ${drawnRows()}
       ${steps.map(step => html`<${Phase} ...${{ step, xOf, columnWidth }} />`)}
       ${steps.map(step => html`<${Handoff} ...${{ step, xOf, columnWidth }} />`)}
       ${steps.map(step => html`<${Step} ...${{ step, xOf, columnWidth }} />`)}
     </svg>
+    ${availableWidth < shownWidth &&
+    html`<svg class="picture names" aria-hidden="true" ...${names}>${drawnRows()}</svg>`}
   `;
 }
 
