@@ -331,6 +331,15 @@ func TestALectureWithARemoteControl(t *testing.T) {
 	}
 }
 
+func TestALecturerCanPutARuleBackAndRemoveItAgain(t *testing.T) {
+	b := newTab(t, pages)
+	b.open(raftLesson + "?present#slide18")
+	for _, condition := range []string{`$("#planted")`, `!$("#planted")`, `$("#planted")`} {
+		b.waitFor("%s", condition)
+		b.press("w")
+	}
+}
+
 func TestKeysThatMeanNothingToThePictureAreLeftToTheBrowser(t *testing.T) {
 	b := newTab(t, pages)
 	b.use(desktop)

@@ -512,10 +512,11 @@ const on = {
       open({ demo: planted.with }, planted.step);
       return;
     }
-    if (!mainBug) return;
+    const bug = mainBug ?? bugs.find(bug => bug.with === state.place.demo);
+    if (!bug) return;
 
     // Also jump to the section that names the rule, without letting its cues move the picture.
-    open({ demo: mainBug.demo }, mainBug.step);
+    open({ demo: bug.demo }, bug.step);
     pinned = true;
     if (!$("#without.here")) goTo($("#without"));
   },
