@@ -127,6 +127,7 @@ func TestKeysAndTheStripMoveThroughTime(t *testing.T) {
 	b.open(replication + "?demo=figure8&step=0")
 	b.waitStep(0)
 	last := eval[int](b, `+$(".strip").ariaValueMax`)
+	b.click(".sentence") // End and Home scroll the text, unless the picture has the focus.
 	b.press(kb.End + kb.ArrowLeft)
 	b.waitStep(last - 1)
 	b.press(kb.Home + kb.ArrowRight)
@@ -288,7 +289,7 @@ func TestAPhoneKeepsThePartOfRaftThatTheSentenceIsAbout(t *testing.T) {
 func TestReadingMovesPictureAndCode(t *testing.T) {
 	b := newTab(t, pages)
 	b.open(replication)
-	b.waitStep(0)
+	b.waitFor(showsStart)
 	b.press("jjjjj")
 	b.waitAt("stop4")
 

@@ -116,23 +116,28 @@ function diagram(availableWidth) {
   const width = Math.round(namesWidth + steps.length * columnWidth);
   const xOf = step => namesWidth + (step.number - 0.5) * columnWidth;
 
-  const drawnRows = () => rows.map(row => html`<${Row} ...${{ row, width }} />`);
-  const shownWidth = Math.min(width, narrowest);
-  const names = {
-    viewBox: `0 0 ${namesWidth} ${height}`,
-    width: (namesWidth * shownWidth) / width,
-    height,
-  };
+  const drawRows = () => rows.map(row => html`<${Row} ...${{ row, width }} />`);
 
-  return html`
+  const picture = html`
     <svg class="picture" viewBox="0 0 ${width} ${height}" ...${{ width, height }}>
-      ${drawnRows()}
-      ${steps.map(step => html`<${Phase} ...${{ step, xOf, columnWidth }} />`)}
+      ${drawRows()} ${steps.map(step => html`<${Phase} ...${{ step, xOf, columnWidth }} />`)}
       ${steps.map(step => html`<${Handoff} ...${{ step, xOf, columnWidth }} />`)}
       ${steps.map(step => html`<${Step} ...${{ step, xOf, columnWidth }} />`)}
     </svg>
-    ${availableWidth < shownWidth &&
-    html`<svg class="picture names" aria-hidden="true" ...${names}>${drawnRows()}</svg>`}
+  `;
+  const shownWidth = Math.min(width, narrowest);
+  if (shownWidth <= availableWidth) return picture;
+
+  // The diagram scrolls sideways, so a copy of the rows' names stays in view.
+  const names = {
+    viewBox: `0 0 ${namesWidth} ${height}`,
+    width: (namesWidth * shownWidth) / width,
+  };
+  return html`
+    <div class="scrolling" style=${{ width: shownWidth + "px" }}>
+      ${picture}
+      <svg class="picture names" aria-hidden="true" height=${height} ...${names}>${drawRows()}</svg>
+    </div>
   `;
 }
 

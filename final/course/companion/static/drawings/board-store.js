@@ -283,7 +283,8 @@ function Change(props) {
   const next = grid.revisions.find(revision => revision > change.revision);
   const value = change.deleted && grid.pitch > 3 * r + 52 ? view.say("deleted") : labelOf(change);
   const text = next > change.revision + 1 ? `${value} …` : value;
-  const place = grid.valuesFit ? { x: x + 1.4 * r + 4, y: y + 5 } : { x, y: y + 1.4 * r + 12 };
+  const clearance = Math.max(1.4 * r + 4, widthOf(String(change.revision), 8) / 2 + 5);
+  const place = grid.valuesFit ? { x: x + clearance, y: y + 5 } : { x, y: y + 1.4 * r + 12 };
   const isLeased = change.ttl || (grid.maxTTL > 0 && props.row.at(-1).deleted);
   const hasRoom = isLeased ? view.wide : grid.hasValueRoom;
   const look = classes(!grid.valuesFit && "mid", (change.gone || change.deleted) && "soft");
