@@ -117,14 +117,13 @@ function diagram(availableWidth) {
   const xOf = step => namesWidth + (step.number - 0.5) * columnWidth;
 
   const drawRows = () => rows.map(row => html`<${Row} ...${{ row, width }} />`);
-
+  const drawSteps = Part => steps.map(step => html`<${Part} ...${{ step, xOf, columnWidth }} />`);
   const picture = html`
     <svg class="picture" viewBox="0 0 ${width} ${height}" ...${{ width, height }}>
-      ${drawRows()} ${steps.map(step => html`<${Phase} ...${{ step, xOf, columnWidth }} />`)}
-      ${steps.map(step => html`<${Handoff} ...${{ step, xOf, columnWidth }} />`)}
-      ${steps.map(step => html`<${Step} ...${{ step, xOf, columnWidth }} />`)}
+      ${[drawRows(), drawSteps(Phase), drawSteps(Handoff), drawSteps(Step)]}
     </svg>
   `;
+
   const shownWidth = Math.min(width, narrowest);
   if (shownWidth <= availableWidth) return picture;
 
