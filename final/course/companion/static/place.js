@@ -101,7 +101,12 @@ function extentOf(blocks, index) {
 function measure() {
   const line = readingLine();
   const blocks = allBlocks();
-  const index = blocks.findLastIndex(block => topOf(block) <= line && block.checkVisibility());
+
+  // A source file has thousands of lines, so first find one that is a little below the reader.
+  const isBelow = block => topOf(block) > line && block.checkVisibility();
+  const end = blocks.findIndex((block, i) => i % 50 === 0 && isBelow(block));
+  const isRead = (block, i) => (end < 0 || i < end) && block.checkVisibility() && !isBelow(block);
+  const index = blocks.findLastIndex(isRead);
   const landmark = blocks.findLastIndex((block, i) => i <= index && block.matches(landmarks));
   if (landmark < 0 || scroller().scrollTop <= 0) return "";
 
