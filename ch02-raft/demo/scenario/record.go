@@ -47,7 +47,8 @@ const (
 // that the user has inserted (see [Act]) or because the recording has ended.
 var errEnough = errors.New("no further move is wanted")
 
-// plantedBug is the ID of the bug with which `go run ./labs without` has built this program, if any. The linker sets it.
+// plantedBug is the ID of the bug with which `go run ./labs without` has built this program, if any.
+// The linker sets it.
 var plantedBug string
 
 // Record plays the demo and returns a recording of every step. Each of the acts interrupts the demo
@@ -84,7 +85,10 @@ func (s Demo) RecordUntil(engine sim.Engine, until int, acts ...Act) (record.Rec
 // sayRuleIsMissing marks the sentence of every step, because a small window shows no other text. It also replaces
 // the script's comments, which describe correct code.
 func (r *recorder) sayRuleIsMissing() {
-	story := r.Add(lang.Text{EN: "The code has the planted bug " + plantedBug + ".", ZH: "程式碼中植入了缺陷" + plantedBug + "。"})
+	story := r.Add(lang.Text{
+		EN: "The code has the planted bug " + plantedBug + ".",
+		ZH: "程式碼中植入了缺陷" + plantedBug + "。",
+	})
 	for i, step := range r.Steps {
 		sentence := r.Texts[step.Sentence]
 		r.Steps[i].Sentence = r.Add(lang.Text{EN: "(Rule removed) " + sentence.EN, ZH: "（已拿掉規則）" + sentence.ZH})

@@ -95,7 +95,7 @@ const viewNow = `(() => {
 // settledView waits until the address names a place and the picture has stopped changing, and returns the view.
 func (b *tab) settledView() view {
 	b.t.Helper()
-	b.waitFor(`location.hash.includes(":") && (!$("[data-pane]") || $(".stage > svg"))`)
+	b.waitFor(`location.hash.includes(":") && (!$("#pane")?.checkVisibility() || $(".stage > svg"))`)
 	var last view
 	require.Eventually(b.t, func() bool {
 		before := last

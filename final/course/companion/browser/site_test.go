@@ -263,6 +263,10 @@ func startNginx(t *testing.T, root string) http.Handler {
 			return
 		}
 		file := &url.URL{Path: below + site.FileOf(r.URL), RawQuery: r.URL.RawQuery}
+		if path.Ext(r.URL.Path) == ".go" {
+			_, source, _ := strings.Cut(r.URL.Path[1:], "/")
+			file.RawQuery = "file=" + source
+		}
 		http.Redirect(w, r, file.String(), http.StatusFound)
 	})
 }
