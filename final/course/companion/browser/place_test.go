@@ -95,11 +95,11 @@ const viewNow = `(() => {
 // settledView waits until the address names a place and the picture has stopped changing, and returns the view.
 func (b *tab) settledView() view {
 	b.t.Helper()
-	b.waitFor(`location.hash.includes(":") && (!$("#pane")?.checkVisibility() || $(".stage > svg"))`)
+	b.waitFor(`location.hash.includes(":") && (!$("[data-pane] > #pane")?.checkVisibility() || $(".stage > svg"))`)
 	var last view
 	require.Eventually(b.t, func() bool {
 		before := last
-		eval[any](b, `fetch("/static/icon.svg").catch(() => {}).then(() => `+twoFrames+`)`)
+		eval[any](b, `fetch(location.href, {method: "HEAD"}).then(() => `+twoFrames+`)`)
 		last = eval[view](b, viewNow)
 		return last == before
 	}, actionTimeout, 1)
