@@ -249,14 +249,17 @@ func restoreAdvice(cfg *ServerConfig, path string, index uint64) string {
 	if index == 0 {
 		return "this member's database is empty, so you need a backup"
 	}
-	walDir := ""
+	walFlag, walSetting := "", ""
 	if cfg.DedicatedWALDir != "" {
-		walDir = " --wal-dir NEW_WAL"
+		walFlag, walSetting = " --wal-dir NEW_WAL", " and wal-dir to NEW_WAL"
 	}
-	return fmt.Sprintf("keep all the old members stopped, and run 'etcdctl snapshot restore %s --skip-hash-check --data-dir NEW%s' "+
+	return fmt.Sprintf("stop all the old members and keep them stopped, "+
+		"and run 'etcdctl snapshot restore %s --skip-hash-check --data-dir NEW%s' "+
 		"with a new --initial-cluster-token, this member's --name and --initial-advertise-peer-urls, "+
-		"and only this member in --initial-cluster. Then start this member with --data-dir NEW%[2]s. "+
-		"Restoring loses the v2 keys and any writes after index %[3]d, but an older backup loses more", path, walDir, index)
+		"and only this member in --initial-cluster. "+
+		"Then change data-dir to NEW%s in this member's flags or configuration file, keep its other settings, and start it. "+
+		"Restoring loses the v2 keys and any writes after index %d, but an older backup loses more",
+		path, walFlag, walSetting, index)
 }
 
 // checkSupported returns an error if the log contains an entry that this build cannot execute.
