@@ -358,7 +358,7 @@ func (p *program) showCase(c explain.Case) {
 // watchCommand matches the command that package clusters logs when a simulation fails, and captures the file with the
 // recording. Students are shown replayCommand instead, which knows their language and needs no code of theirs to
 // compile.
-var watchCommand = regexp.MustCompile(`go run ./final/cmd/companion -open "?([^"\r\n]+)"?`)
+var watchCommand = regexp.MustCompile(`go run \./final/cmd/companion -open "?([^"\r\n]+)"?`)
 
 const replayCommand = "go run ./labs trace -open"
 
