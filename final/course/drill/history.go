@@ -171,6 +171,9 @@ func (d *Drill) conclude(ctx context.Context) bool {
 	}
 	p.Downtime, p.Acknowledged = d.shop.downtime, len(d.shop.acknowledged)
 	for key := range differences(d.shop.acknowledged, data) {
+		if normalizePrice(data[key]) == d.shop.acknowledged[key] {
+			continue // The reader has typed in the same amount.
+		}
 		p.Lost++
 		if !d.unavoidable[key] {
 			p.Avoidable++

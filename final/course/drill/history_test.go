@@ -35,6 +35,21 @@ func TestThePostmortemReportsWhatRan(t *testing.T) {
 	require.ElementsMatch(t, want, p.finish(harmed).Hazards)
 }
 
+// A price that the reader types in again is right if it is the same amount, however it is written.
+func TestThePostmortemComparesPricesAsAmounts(t *testing.T) {
+	t.Parallel()
+	p := play(t, "no-prices", ourPrograms(t))
+	p.setPrices(priceList{"14", "49.0", "66.000", "042", "22", "98"})
+	p.run("until echo 98.00 | etcdctl put /shop/prices/tea; do sleep 1; done") // The value ends with a newline.
+	require.Zero(t, p.finish(repaired).Lost)
+}
+
+func TestOtherValuesAreNotTakenForAPrice(t *testing.T) {
+	for _, value := range []string{"13.999", "14.004", "14 euros", "14,00", ""} {
+		require.Equal(t, value, normalizePrice(value))
+	}
+}
+
 // Each case changes a healthy cluster, in which the members run under their original IDs.
 func TestDangersOfMembersThatWereStartedOrStopped(t *testing.T) {
 	t.Parallel()

@@ -79,7 +79,7 @@ func (p player) setPrices(prices priceList) {
 	var patterns string
 	for i, product := range products {
 		p.run("until etcdctl put " + pricePrefix + product + " " + prices[i] + "; do sleep 1; done")
-		patterns += " -e '" + product + " for " + prices[i] + "'"
+		patterns += " -e '" + product + " for " + prices[i] + "$'"
 	}
 	p.run("until grep" + patterns + " shop.log; do sleep 1; done")
 }
@@ -267,6 +267,11 @@ var mistakes = []struct {
 	{"all-down", "today's prices may be typed in again", func(_ *testing.T, p player) {
 		p.run(restore)
 		p.setPrices(today)
+		p.finish(repaired)
+	}},
+	{"all-down", "the backup's prices are excused, however they are written", func(_ *testing.T, p player) {
+		p.run(restore)
+		p.setPrices(priceList{"12", "45", "60", "38", "20", "88"})
 		p.finish(repaired)
 	}},
 	{"all-down", "without the backup, nothing can be saved", func(t *testing.T, p player) {

@@ -6,10 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -217,10 +219,21 @@ func (s *shop) order(ctx context.Context, c *clientv3.Client) (string, error) {
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	price = normalizePrice(price)
 	if price != s.acknowledged[pricePrefix+product] && !slices.Contains(s.excused, price) {
 		s.hasMischarged = true
 	}
 	return fmt.Sprintf("order %d: %s", number, sale), nil
+}
+
+// normalizePrice writes a whole amount as the shop does, so that 14 becomes 14.00. It returns any other value
+// unchanged, because all of the shop's prices are whole amounts, and rounding would hide a wrong one.
+func normalizePrice(value string) string {
+	amount, err := strconv.ParseFloat(strings.TrimSpace(value), 64)
+	if err != nil || amount != math.Trunc(amount) {
+		return value
+	}
+	return fmt.Sprintf("%.2f", amount)
 }
 
 func orderKey(number int64) string { return fmt.Sprintf("%s%06d", orderPrefix, number) }
