@@ -44,7 +44,7 @@ func runGradebook(_ context.Context, p *program, args []string) error {
 		return err
 	}
 
-	rows, notes, err := course.Gradebook(*class, set.Arg(0), weights, p.in)
+	rows, notes, err := course.Gradebook(*class, set.Arg(0), weights, p.in, *file)
 	if err != nil {
 		return err
 	}

@@ -1,20 +1,24 @@
 package course
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 
 	"insideetcd/labs/internal/texts"
+
+	"golang.org/x/text/width"
 )
 
 // A pointsSheet is a file of points, which grading has written or the teacher has filled in. It is read by these rules:
 //
-//  1. The IDs are in the column with the most IDs of the class. A student's row has a known ID there.
+//  1. The IDs are in the first of the [roster.idColumns], and a student's row has a known ID there. The others must
+//     not name a different student in any row, unless they hold the points.
 //  2. The headings are above the first student, in the first row with "points" or a heading for IDs, or else in the
 //     last one that speaks of points to the right of the IDs. They must match the columns, and not change later.
 //  3. The column headed "points" counts. Otherwise the only [plainHeading] does, or in a file with only IDs, marks and
 //     remarks, the second column. Then no heading may give a weight, and none to its right may speak of points.
-//  4. Nothing is scaled, so neither a heading nor a row may give that column a maximum other than 100.
+//  4. Nothing is scaled, so no title, heading or row may give that column a maximum other than 100.
 //  5. A student's row has a mark there or nothing, and does not have a classmate's name instead of its own.
 //  6. A student who has not exactly one certain mark is held. For labs and stages, though, the best row counts, and a
 //     missing mark is 0, because that is what grading means by it.
@@ -35,7 +39,7 @@ var (
 	// A "final score" is not plain, because learning platforms use that heading for the overall grade.
 	plainHeading = inBothScripts(`^final$|^(total|midterm|(final)?exam|oral|points|score|marks?|` +
 		`期中|期末|口試|考試|卷面|總?成績|總分|得分|分數?|合計)+` +
-		`([(/](滿分|outof|max)?:?(100(\.0+)?|百)(分制?|points|pts)?\)?)?$`)
+		`([(/](滿分|總分?|outof|max)?:?(100(\.0+)?|百)(分制?|points|pts)?\)?)?$`)
 
 	// scaledHeading matches what may be an overall grade, or have a maximum of its own, such as "quiz/10".
 	scaledHeading = inBothScripts(`總評|overall|折[合算]|滿分|分制|outof|\d分|[(/]\D*\d`)
@@ -50,6 +54,9 @@ var (
 	maximumLabel = inBothScripts(`滿分|分值|^max(imum)?\.?(points|score|marks?)?$|possible|outof|fullmark`)
 )
 
+// statedMaximum matches the words with which a title or a footnote gives the maximum, up to the number.
+var statedMaximum = inBothScripts(`(滿分|總分|\bout of|full marks?)[\s:,為]*\d+`)
+
 // readPointsSheet reads a file of points, and applies the first four rules.
 func readPointsSheet(file string, class roster) (pointsSheet, error) {
 	rows, err := readRows(file, class)
@@ -57,12 +64,13 @@ func readPointsSheet(file string, class roster) (pointsSheet, error) {
 		return pointsSheet{}, err
 	}
 
-	id := class.idColumn(rows)
-	isStudent := func(r row) bool { return class.has(r.cell(id)) }
-	first := slices.IndexFunc(rows, isStudent)
-	if first < 0 {
+	candidates := class.idColumns(rows)
+	if candidates == nil {
 		return pointsSheet{}, class.explainNoIDs(file, rows)
 	}
+	id := candidates[0]
+	isStudent := func(r row) bool { return class.has(r.cell(id)) }
+	first := slices.IndexFunc(rows, isStudent)
 
 	s := pointsSheet{sheet: newSheet(rows, findHeadings(rows[:first], id))}
 	s.id = id
@@ -83,7 +91,21 @@ func readPointsSheet(file string, class roster) (pointsSheet, error) {
 	if err := s.chooseColumn(); err != nil {
 		return s, err
 	}
-	return s, s.checkMaximum()
+	return s, cmp.Or(s.checkIDs(class, candidates[1:]), s.checkMaximum())
+}
+
+// checkIDs returns an error if a row would be another student's if the IDs were in one of the rival columns.
+func (s pointsSheet) checkIDs(class roster, rivals []int) error {
+	for _, column := range rivals {
+		for _, r := range s.rows {
+			student, isKnown := class.find(r.cell(s.id))
+			other, hasOther := class.find(r.cell(column))
+			if column != s.column && hasOther && (!isKnown || other != student) {
+				return r.errorf(texts.WhichIDs, s.id+1, column+1)
+			}
+		}
+	}
+	return nil
 }
 
 // isHeadings reports whether the row is a further row of headings, given the column of the IDs.
@@ -132,7 +154,7 @@ func (s *pointsSheet) chooseColumn() error {
 	}
 	s.column = columns[0]
 
-	if !hasOnlyMarks && !s.headingsLineUp() {
+	if !hasOnlyMarks && (!s.headingsLineUp() || s.headingSpansColumns()) {
 		return s.headings.errorf(texts.HeadingsMoved, s.headings)
 	}
 	return nil
@@ -147,10 +169,27 @@ func (s pointsSheet) headingsLineUp() bool {
 	return slices.ContainsFunc(s.students, fits) && s.usualLastNumber() < s.headings.width()
 }
 
+// headingSpansColumns reports whether the heading of the points seems to be a merged cell above several columns of
+// numbers. A spreadsheet saves such a heading above the first of them, which is rarely the total.
+func (s pointsSheet) headingSpansColumns() bool {
+	next := s.column + 1
+	isFilled := func(r row) bool { return r.cell(next) != "" }
+	return s.headings.cell(next) == "" && s.usualLastNumber() >= next && slices.ContainsFunc(s.students, isFilled)
+}
+
 var firstNumber = regexp.MustCompile(`\d+([.,]\d+)?`)
 
-// checkMaximum returns an error if a row says that the column that counts is not out of 100.
+// checkMaximum returns an error if a title, a footnote or a row of maximums says that the column that counts is not
+// out of 100.
 func (s pointsSheet) checkMaximum() error {
+	for _, r := range slices.Concat(s.titles, s.others) {
+		isText := r.line < s.students[0].line || r.width() == 1
+		stated := firstNumber.FindString(statedMaximum.FindString(width.Fold.String(r.String())))
+		if isText && stated != "" && stated != "100" && r.cell(s.column) != "100" {
+			return r.errorf(texts.NotOutOf100, r)
+		}
+	}
+
 	for _, r := range s.others {
 		maximum, err := parseNumber(firstNumber.FindString(squeeze(r.cell(s.column))))
 		if err == nil && maximum != 100 && r.has(maximumLabel) {

@@ -70,6 +70,7 @@ func readDecisions(file string, class roster, weights []Weight) (decisions []dec
 
 		isFraction := 0 < penalty && penalty < 1 && percent == penaltyCell // 0.2 probably means 20%
 		isShifted := pointsCell == "" && penaltyCell == "" || r.lastNumber() >= s.headings.width()
+		isBonus := strings.HasPrefix(squeeze(pointsCell), "+")
 		switch {
 		case slices.ContainsFunc(r.cells, swallowedRow.MatchString):
 			return nil, r.errorf(texts.StrayQuote)
@@ -77,7 +78,7 @@ func readDecisions(file string, class roster, weights []Weight) (decisions []dec
 			return nil, listRows(texts.IDsAsNumbers, []row{r}, 1)
 		case !isKnown:
 			unknown = append(unknown, r)
-		case weight < 0 || !hasPoints && pointsCell != "" || !penaltyOK || isFraction || isShifted:
+		case weight < 0 || !hasPoints && pointsCell != "" || !penaltyOK || isFraction || isShifted || isBonus:
 			invalid = append(invalid, r)
 		case decided[subject{student, weight}]:
 			return nil, r.errorf(texts.DecidedTwice, id, assignment)

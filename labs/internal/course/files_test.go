@@ -291,8 +291,11 @@ func TestOneNoteNamesAllStudentsWithoutAMark(t *testing.T) {
 }
 
 func TestAStudentWhoDropsOutCausesOneNote(t *testing.T) {
-	_, said := gradebookWith(t, files{"class.csv": "学号\n2024002\n2024003"})
-	assert.Regexp(t, `2A.csv:2: .*\n  midterm.csv:1: `, said)
+	_, said := gradebookWith(t, files{
+		"class.csv":   "学号\n2024002\n2024003",
+		"midterm.csv": cleanFiles["midterm.csv"] + "2024009,70\n,71\n,72",
+	})
+	assert.Regexp(t, `2A.csv:2: "0241001.*\n  midterm.csv:4: .*\n  midterm.csv:5: .*\n  midterm.csv:6: `, said)
 	assert.Equal(t, 1, strings.Count(said, "Check:"), said)
 }
 
@@ -307,10 +310,11 @@ func TestARowIsNotTakenForHeadingsBecauseOfOneWord(t *testing.T) {
 }
 
 func TestWhatCountsAsZero(t *testing.T) {
-	rows, _ := gradebookWith(t, files{"midterm.csv": ""})
+	rows, said := gradebookWith(t, files{"midterm.csv": ""})
 	assert.Equal(t, "40.0 25.6 0.0", grades(rows), "an exam that has no file yet")
+	assert.Contains(t, said, "no midterm.csv")
 
-	rows, said := gradebookWith(t, files{"midterm.csv": "0241001,90\n2024002,缺考\n2024003,Absent"})
+	rows, said = gradebookWith(t, files{"midterm.csv": "0241001,90\n2024002,缺考\n2024003,Absent"})
 	require.NotNil(t, rows, said)
 	assert.Equal(t, "94.0 25.6 0.0", grades(rows))
 	assert.Contains(t, said, "midterm.csv: column 2 counts. 3 marks, lowest 0, mean 30, highest 90.")

@@ -23,9 +23,18 @@ type notes struct {
 	routine  []string
 	warnings []string // about anything that may have made a grade wrong
 
-	// strangers holds the rows without a student. Those of all files share one note, because a student who has
-	// dropped out leaves such a row in every file.
-	strangers []row
+	// strangers holds the rows without a student. Those of all files share one note, which lists each of the
+	// unknownIDs once, because a student who has dropped out leaves such a row in every file.
+	strangers  []row
+	unknownIDs []string
+}
+
+func (n *notes) addStranger(r row, id string) {
+	id = squeeze(plainID(id))
+	if id == "" || !slices.Contains(n.unknownIDs, id) {
+		n.strangers = append(n.strangers, r)
+		n.unknownIDs = append(n.unknownIDs, id)
+	}
 }
 
 func (n *notes) add(text lang.Text, args ...any) {
@@ -50,11 +59,19 @@ func (n *notes) warnAbout(text lang.Text, rows []row) {
 // are read from NAME.csv in dir, where NAME is the Name of the assignment's [Weight], and are then adjusted
 // as decisions.csv in dir says. Any other CSV file in dir gets a column that does not count toward the grade.
 // If the weights have both "exam" and something else, a last column gives the grade without the exam.
-func Gradebook(classFile, dir string, weights []Weight, in lang.Language) ([][]string, []string, error) {
+//
+// An assignment without a file counts as 0. It is held instead if its marks could be in a file in dir that does not
+// count. That cannot be so for the class list or for otherInputs, such as the timetable.
+func Gradebook(
+	classFile, dir string, weights []Weight, in lang.Language, otherInputs ...string,
+) ([][]string, []string, error) {
 	b := book{dir: dir, weights: slices.Clone(weights), notes: &notes{in: in}, points: map[string]map[int]float64{}}
 	if err := b.open(classFile); err != nil {
 		return nil, nil, err
 	}
+	b.strays = slices.DeleteFunc(b.strays, func(file string) bool {
+		return b.isAccountedFor(file, append(otherInputs, classFile))
+	})
 
 	for _, w := range b.weights {
 		points, err := b.read(w)
@@ -62,6 +79,9 @@ func Gradebook(classFile, dir string, weights []Weight, in lang.Language) ([][]s
 			return nil, nil, err
 		}
 		b.points[strings.ToLower(w.Name)] = points
+	}
+	if b.unfiled != nil {
+		b.notes.warn(texts.Errorf(texts.HeldWithoutFile, strings.Join(b.unfiled, " "), strings.Join(b.strays, "\n  ")))
 	}
 	b.notes.warnAbout(texts.NotInClass, b.notes.strangers)
 	return b.table(withoutExam(weights)), append(b.notes.routine, b.notes.warnings...), nil
@@ -121,6 +141,8 @@ type book struct {
 	class     roster
 	weights   []Weight
 	files     map[string]string // maps the name of each CSV file in dir, in lower case, to its path
+	strays    []string          // the paths of the files that do not count, but may have an assignment's marks
+	unfiled   []string          // the assignments that are held because of the strays
 	decisions []decision
 	notes     *notes
 
@@ -152,12 +174,14 @@ func (b *book) open(classFile string) (err error) {
 			continue
 		case filepath.Ext(key) != ".csv" || b.files[key] != "":
 			b.notes.warn(texts.Errorf(texts.NotRead, file))
+			b.strays = append(b.strays, file)
 			continue
 		case at >= 0:
 			b.weights[at].Name = name // the file for lab 2A might be named 2a.csv
 		case key != DecisionsFile:
 			b.weights = append(b.weights, Weight{Name: name})
 			b.notes.warn(texts.Errorf(texts.DoesNotCount, file))
+			b.strays = append(b.strays, file)
 		}
 		b.files[key] = file
 	}
@@ -168,20 +192,48 @@ func (b *book) open(classFile string) (err error) {
 	return err
 }
 
+// isAccountedFor reports whether a file that does not count is a folder, one of the inputs, or the spreadsheet from
+// which a CSV file of the same name was saved.
+func (b *book) isAccountedFor(file string, inputs []string) bool {
+	info, err := os.Stat(file)
+	isInput := slices.ContainsFunc(inputs, func(input string) bool {
+		other, _ := os.Stat(input)
+		return os.SameFile(info, other)
+	})
+
+	name := strings.ToLower(filepath.Base(file))
+	saved := strings.TrimSuffix(name, filepath.Ext(name)) + ".csv"
+	return err == nil && info.IsDir() || isInput || saved != name && b.files[saved] != ""
+}
+
 // read returns the points for an assignment after the teacher's decisions, keyed by the student's index.
 func (b *book) read(w Weight) (points map[int]float64, err error) {
 	points = map[int]float64{}
-	if file := b.files[strings.ToLower(w.Name)+".csv"]; file == "" {
+	file := b.files[strings.ToLower(w.Name)+".csv"]
+	isUnfiled := file == "" && len(b.strays) > 0 && !w.IsReplacement
+	switch {
+	case isUnfiled:
+		b.unfiled = append(b.unfiled, w.Name)
+		for i := range b.class.ids {
+			points[i] = held
+		}
+	case file == "":
 		b.notes.add(texts.NotGradedYet, w.Name+".csv")
-	} else if points, err = readPoints(file, w, b.class, b.notes); err != nil {
-		return nil, err
+	default:
+		if points, err = readPoints(file, w, b.class, b.notes); err != nil {
+			return nil, err
+		}
 	}
 
 	for _, d := range b.decisions {
 		if !strings.EqualFold(d.assignment, w.Name) {
 			continue
 		}
-		graded := points[d.student]
+		graded, hasPoints := points[d.student]
+		if file != "" && !hasPoints && !d.hasPoints {
+			graded = held
+			b.notes.warn(texts.Errorf(texts.PenaltyWithoutPoints, w.Name, b.class.ids[d.student]))
+		}
 		points[d.student] = d.apply(graded)
 		if d.hasPoints || !math.IsNaN(graded) { // a penalty alone does not change held points
 			b.notes.add(texts.Decided, w.Name, b.class.ids[d.student],
@@ -189,9 +241,17 @@ func (b *book) read(w Weight) (points map[int]float64, err error) {
 		}
 	}
 
+	if w.Percent > 0 && !isUnfiled {
+		b.nameHeldStudents(w, points)
+	}
+	return points, nil
+}
+
+// nameHeldStudents adds a note that says whose points for an assignment are held, and how to release them.
+func (b *book) nameHeldStudents(w Weight, points map[int]float64) {
 	var waiting []string
 	for i, id := range b.class.ids {
-		if math.IsNaN(points[i]) && w.Percent > 0 {
+		if math.IsNaN(points[i]) {
 			waiting = append(waiting, id)
 		}
 	}
@@ -203,7 +263,6 @@ func (b *book) read(w Weight) (points map[int]float64, err error) {
 		decisions := filepath.Join(b.dir, DecisionsFile)
 		b.notes.warn(texts.Errorf(advice, w.Name, strings.Join(waiting, " "), decisions, waiting[0]))
 	}
-	return points, nil
 }
 
 // round rounds x to the given number of decimals. A tie rounds up, as in a spreadsheet, even if floating-point

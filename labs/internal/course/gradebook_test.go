@@ -14,7 +14,7 @@ import (
 )
 
 // The gradebook combines one file of points per assignment, in various formats, into weighted grades. It uses a
-// student's best row, and reports repeated rows, unknown students, missing files and submissions without a student
+// student's best row, and reports repeated rows, unknown students and submissions without a student
 // in its notes.
 func TestAGradebook(t *testing.T) {
 	dir := t.TempDir()
@@ -25,6 +25,7 @@ func TestAGradebook(t *testing.T) {
 	put("2A.csv", "\ufeffstudent,points,notes\nb01,80,\"one;\ntwo\"\nb02,90,\nb02,40,\nb03,,Nothing was handed in.\n,,stray.zip\n")
 	put("own.1.csv", "\ufeff學號,總分\nB01,100\nb09,50\n")
 	put("exam.csv", "b01;72,5\nb03;10\n")
+	put("oral.csv", "b01,0\nb02,0\nb03,absent\n")
 	put("extra.csv", "id,points\nb01,100\n")
 	weights, err := Weights("| 1 | 2A | 50 % |\n| 2 | own.1 | 20% |\n| 3 | exam | 20 % |\r\n| 3 | oral | 10 % |")
 	require.NoError(t, err)
@@ -33,14 +34,14 @@ func TestAGradebook(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, [][]string{
 		{"student", "name", "grade", "2A (50%)", "own.1 (20%)", "exam (20%)", "oral (10%)", "extra (0%)", "coursework"},
-		{"b01", "Ann Lee", "74.5", "80", "100", "72.5", "", "100", "75.0"},
-		{"b02", "Bob Wu", "held", "90", "", "held", "", "", "56.3"},
-		{"b03", "Cy", "2.0", "", "", "10", "", "", "0.0"},
+		{"b01", "Ann Lee", "74.5", "80", "100", "72.5", "0", "100", "75.0"},
+		{"b02", "Bob Wu", "held", "90", "", "held", "0", "", "56.3"},
+		{"b03", "Cy", "2.0", "", "", "10", "0", "", "0.0"},
 	}, rows)
 	wantNotes := []string{
 		`2A.csv: column 2 ("points") counts. 2 marks, lowest 80, mean 85, highest 90.`, "own.1.csv: column", "exam.csv: column",
-		"no oral.csv", "extra.csv: column", `class" was not read`, `extra.csv" does not count`, "b02,40",
-		"otherwise: b02 b03", "in doubt: b02\n", "stray.zip\"\n  own.1.csv:3: \"b09,50",
+		"oral.csv: column", "extra.csv: column", `class" was not read`, `extra.csv" does not count`, "b02,40",
+		"otherwise: b02 b03", "in doubt: b02\n", "oral.csv is 0", "stray.zip\"\n  own.1.csv:3: \"b09,50",
 	}
 	require.Len(t, notes, len(wantNotes))
 	for i, want := range wantNotes {
@@ -81,14 +82,15 @@ func TestTheBetterOfAStageAndItsReplacementCounts(t *testing.T) {
 	require.Equal(t, Weight{Name: "2B", Percent: 100, IsReplacement: true}, weights[1])
 }
 
-// The student has 90 points for lab 2A, 60 for attendance, and a deferred exam.
+// The student has 90 points for lab 2A, 60 for attendance, 0 for a report, and a deferred exam.
 func TestTheLastColumnIsTheGradeWithoutTheExam(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, os.CopyFS(dir, fstest.MapFS{
-		"class":    {Data: []byte("id\nb01\n")},
-		"2A.csv":   {Data: []byte("b01,90")},
-		"考勤.csv":   {Data: []byte("b01,60")},
-		"Exam.csv": {Data: []byte("b01,?")},
+		"class":          {Data: []byte("id\nb01\n")},
+		"2A.csv":         {Data: []byte("b01,90")},
+		"考勤.csv":         {Data: []byte("b01,60")},
+		"Exam.csv":       {Data: []byte("b01,?")},
+		"lab report.csv": {Data: []byte("b01,0")},
 	}))
 	for timetable, want := range map[string]string{
 		"| 2A | 75% |\n| 考勤 | 5％ |\n| exam | 20% |":          "88.1",

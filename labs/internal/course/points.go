@@ -59,7 +59,7 @@ func readPoints(file string, w Weight, class roster, notes *notes) (map[int]floa
 
 	marks, hasRow := s.marks(class, w.isGraded(), notes)
 	s.summarize(file, marks, notes)
-	s.nameOtherRows(class, w.isGraded(), notes)
+	hasDamagedIDs := s.nameOtherRows(class, w.isGraded(), notes)
 	if w.Percent == 0 {
 		return marks, nil
 	}
@@ -67,7 +67,7 @@ func readPoints(file string, w Weight, class roster, notes *notes) (map[int]floa
 	var withoutRow []string
 	for i, id := range class.ids {
 		_, hasMark := marks[i]
-		if !hasMark && !w.isGraded() {
+		if !hasMark && !w.isGraded() || !hasRow[i] && hasDamagedIDs {
 			marks[i] = held
 		} else if !hasRow[i] {
 			withoutRow = append(withoutRow, id)
@@ -77,6 +77,24 @@ func readPoints(file string, w Weight, class roster, notes *notes) (map[int]floa
 		notes.warn(texts.Errorf(texts.NoRows, file, strings.Join(withoutRow, " ")))
 	}
 	return marks, nil
+}
+
+// StudentsWithPoints returns the IDs of the students in the class list who have points in file, even held ones.
+// It returns nil if either file cannot be read.
+func StudentsWithPoints(file, classFile string) (ids []string) {
+	class, _ := readRoster(classFile, &notes{}) // no file has an ID of an empty class
+	s, err := readPointsSheet(file, class)
+	if err != nil {
+		return nil
+	}
+
+	for _, r := range s.students {
+		if _, hasMark := parseMark(r.cell(s.column)); hasMark {
+			student, _ := class.find(r.cell(s.id))
+			ids = append(ids, class.ids[student])
+		}
+	}
+	return ids
 }
 
 // checkStudents returns an error that lists the rows with an invalid mark, or else those with the wrong name.
@@ -112,13 +130,15 @@ func (s pointsSheet) marks(class roster, isGraded bool, notes *notes) (marks map
 	marks, hasRow = map[int]float64{}, map[int]bool{}
 	var unmarked, unusual, shifted, repeated []row
 	usual := s.usualLastNumber()
+	isPlain := !isGraded && s.hasOnlyOneMark()
+	isCertainZero := func(r row) bool { return r.has(absent) || isPlain && r.width() == max(s.id, s.column)+1 }
 	for _, r := range s.students {
 		student, _ := class.find(r.cell(s.id))
 		hasRow[student] = true
 
 		points, hasMark := parseMark(r.cell(s.column))
 		switch {
-		case !isGraded && points == 0 && deferred.MatchString(r.String()):
+		case !isGraded && points == 0 && (deferred.MatchString(r.String()) || hasMark && !isCertainZero(r)):
 			points = held
 		case !hasMark:
 			beside := strings.Join(r.cells[s.id+1:], "")
@@ -152,6 +172,18 @@ func (s pointsSheet) marks(class roster, isGraded bool, notes *notes) (marks map
 	return marks, hasRow
 }
 
+// hasOnlyOneMark reports whether the sheet has only names between the IDs and the points, and no numbers after them.
+// In any other sheet, a 0 may be what a formula gives for a paper that has not been marked yet.
+func (s pointsSheet) hasOnlyOneMark() bool {
+	first, last := min(s.id, s.column), max(s.id, s.column)
+	for column := first + 1; column < last; column++ {
+		if !nameHeading.MatchString(squeeze(s.headings.cell(column))) {
+			return false
+		}
+	}
+	return !slices.ContainsFunc(s.students, func(r row) bool { return r.lastNumber() > last })
+}
+
 // isShifted reports whether a surplus or missing comma may have moved another number into the column that counts.
 // If that column directly follows the IDs, a short row is harmless, because it lacks only later cells.
 func (s pointsSheet) isShifted(r row, usualLast int) bool {
@@ -160,8 +192,8 @@ func (s pointsSheet) isShifted(r row, usualLast int) bool {
 }
 
 // nameOtherRows names the rows that have a mark, but no student. In the file of a lab or a stage, a submission without
-// a student has no mark either.
-func (s pointsSheet) nameOtherRows(class roster, isGraded bool, notes *notes) {
+// a student has no mark either. It reports whether a spreadsheet has damaged some IDs.
+func (s pointsSheet) nameOtherRows(class roster, isGraded bool, notes *notes) (hasDamagedIDs bool) {
 	var damaged []row
 	for _, r := range slices.Concat(s.titles, s.others) {
 		_, hasMark := parseMark(r.cell(s.column))
@@ -169,10 +201,11 @@ func (s pointsSheet) nameOtherRows(class roster, isGraded bool, notes *notes) {
 		case class.isDamaged(r.cell(s.id)):
 			damaged = append(damaged, r)
 		case hasMark || isGraded && r.line > s.headings.line && r.width() > 1:
-			notes.strangers = append(notes.strangers, r)
+			notes.addStranger(r, r.cell(s.id))
 		}
 	}
 	notes.warnAbout(texts.IDsAsNumbers, damaged)
+	return damaged != nil
 }
 
 // summarize adds the notes from which a teacher can see that the wrong column counts, or that it has another scale.

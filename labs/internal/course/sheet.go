@@ -41,7 +41,7 @@ func readList(file string, class roster, heading *regexp.Regexp) (sheet, error) 
 	}
 
 	s := newSheet(rows, slices.IndexFunc(rows, func(r row) bool { return r.has(heading) }))
-	if columns := append(s.headings.columns(idHeading), s.headings.columns(studentHeading)...); columns != nil {
+	if columns := s.headings.idHeadings(); columns != nil {
 		s.id = columns[0]
 	}
 	for _, title := range s.titles {

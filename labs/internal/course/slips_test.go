@@ -69,8 +69,10 @@ func TestAfterASlipInAnExamEachGradeIsRightOrHeld(t *testing.T) {
 		"序号,学号,姓名,第1题,总分,备注\n1,0241001,张三,18,90,\n2,2024002,李四,15,75,补考\n3,2024003,王五,1,60.5,\n",
 		"id,name,score,rank\n0241001,Ann,90,1\n2024002,Bob,75,2\n2024003,Cy,60.5,3\n",
 		"Name,SID,Q1,Q2,Total\nAnn,0241001,40,50,90\nBob,2024002,35,40,75\nCy,2024003,30,30.5,60.5\n",
+		"marker,id,points\n2024002,0241001,90\n2024003,2024002,75\n0241001,2024003,60.5\n",
+		"id,partner,points\n0241001,2024002,90\n2024002,2024003,75\n2024003,0241001,60.5\n",
 	}
-	for seed := range uint64(700) {
+	for seed := range uint64(900) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		sheet := slip(random, sheets[random.IntN(len(sheets))])
 		rows, said := gradebookWith(t, files{"midterm.csv": sheet})

@@ -1,6 +1,7 @@
 package course
 
 import (
+	"maps"
 	"regexp"
 	"slices"
 	"strconv"
@@ -30,11 +31,14 @@ var idHeading = inBothScripts(`^((student_?|s|sisuser)?id|idnumber|(學生)?學�
 // studentHeading matches the heading that grading gives the IDs. Next to an [idHeading], such a column holds names.
 var studentHeading = regexp.MustCompile(`(?i)^student$`)
 
+// idHeadings returns the columns in which the row has a heading for IDs, with those of [studentHeading] last.
+func (r row) idHeadings() []int { return append(r.columns(idHeading), r.columns(studentHeading)...) }
+
 // nameHeading matches the headings of columns that contain a student's name or a part of it.
 var nameHeading = inBothScripts(`^((full|first|last|sur|given|family|student)?_?name|(學生)?姓名|姓|名字?)$`)
 
 // pageFurniture matches the page numbers, totals and lines for signatures in a registrar's class list.
-var pageFurniture = inBothScripts(`\d *[頁人]|頁碼|人數|簽[名字章]|教師|日期|\bpage \d|signature|(instructor|teacher|date):`)
+var pageFurniture = inBothScripts(`\d *[頁人]|頁碼|人數|簽[名字章]|教師|日期|時間|\bpage \d|signature|(instructor|teacher|date):`)
 
 // A roster lists the students of a class.
 type roster struct {
@@ -65,25 +69,45 @@ func (c roster) has(id string) bool {
 
 var firstWord = regexp.MustCompile(`[\pL\pN._@-]+`)
 
-// idColumn returns the leftmost of the columns that have the most IDs of the class.
-func (c roster) idColumn(rows []row) (best int) {
+// idColumns returns the columns that may be the one with the students' IDs, from left to right. Ranks, partners or
+// marks can look like IDs too, and the right column may have typing errors, so the highest count alone proves nothing.
+// A column qualifies if it has at least half as many different IDs of the class as the best one. If some of those
+// have a heading for IDs, idColumns returns only them.
+func (c roster) idColumns(rows []row) (columns []int) {
 	type place struct{ student, column int }
-	seen, counts := map[place]bool{}, map[int]int{}
-	for _, r := range rows {
+	seen, counts, firstRow := map[place]bool{}, map[int]int{}, map[int]int{}
+	most := 0
+	for i, r := range slices.Backward(rows) {
 		for column, cell := range r.cells {
 			student, ok := c.find(cell)
-			if !ok || seen[place{student, column}] {
+			if !ok {
 				continue
 			}
 
-			seen[place{student, column}] = true
-			counts[column]++
-			if counts[column] > counts[best] || counts[column] == counts[best] && column < best {
-				best = column
+			firstRow[column] = i
+			if !seen[place{student, column}] {
+				seen[place{student, column}] = true
+				counts[column]++
+				most = max(most, counts[column])
 			}
 		}
 	}
-	return best
+
+	var headed []int
+	for _, column := range slices.Sorted(maps.Keys(counts)) {
+		if 2*counts[column] < most {
+			continue
+		}
+		columns = append(columns, column)
+		isHeading := func(r row) bool { return slices.Contains(r.idHeadings(), column) }
+		if slices.ContainsFunc(rows[:firstRow[column]], isHeading) {
+			headed = append(headed, column)
+		}
+	}
+	if headed != nil {
+		return headed
+	}
+	return columns
 }
 
 // namesOnlyOthers reports whether cells have the name of a classmate, but not that of the student.

@@ -2,6 +2,7 @@ package course
 
 import (
 	"cmp"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -25,6 +26,14 @@ var labOrStage = regexp.MustCompile(`(?i)^([1-9][A-D]|own\.[1-7])$`)
 
 // isGraded reports whether the points come from the grade command, and not from an examiner.
 func (w Weight) isGraded() bool { return labOrStage.MatchString(w.Name) }
+
+// IsForAnother reports whether file is named as the points of a lab, a stage or an exam, but not as those of the
+// given assignment.
+func IsForAnother(file, assignment string) bool {
+	name, isCSV := strings.CutSuffix(strings.ToLower(filepath.Base(file)), ".csv")
+	isAssignment := labOrStage.MatchString(name) || slices.Contains([]string{"midterm", "exam", "oral"}, name)
+	return isCSV && isAssignment && !strings.EqualFold(name, assignment)
+}
 
 // weightCells captures the name of an assignment and of its replacement, and then their two percentages.
 var weightCells = regexp.MustCompile(`(?m)\|\s*([\pL\w.-][^|/\n]*?)(?: / ([^|/\n]+?))?\s*\|` +

@@ -49,8 +49,16 @@ var (
 		ZH: "%s：這些學生的成績待定：%s\n先看%[1]s.csv裡的備註，然後重新評分，或者把你決定給的分數寫進%[3]s，例如：\n  id,assignment,points,penalty\n  %[4]s,%[1]s,85,",
 	}
 	HeldExam = lang.Text{
-		EN: "%s: the points of these students are held, because their mark is missing, deferred or in doubt: %s\nGive each of them one mark in %[1]s.csv, or 0 for an absence, and remove any remark about a deferral next to a 0. Or enter the points in %[3]s. That file takes precedence, so replace any ? there too:\n  id,assignment,points,penalty\n  %[4]s,%[1]s,85,",
-		ZH: "%s：這些學生沒有分數、緩考或者分數有疑問，成績待定：%s\n在%[1]s.csv裡給每人填一個分數，缺考填0；0分旁邊如果還寫著緩考，要刪掉。也可以把分數寫進%[3]s。那個檔案優先，所以那裡填過的問號也要改成分數：\n  id,assignment,points,penalty\n  %[4]s,%[1]s,85,",
+		EN: "%s: the points of these students are held, because their mark is missing, deferred or in doubt: %s\nGive each of them one mark in %[1]s.csv. For an absence, write \"absent\", and remove any remark about a deferral. A 0 next to a remark or to other columns may stand for an unmarked paper, so enter a real 0 in %[3]s, where you can also give any other points. That file takes precedence, so replace any ? there too:\n  id,assignment,points,penalty\n  %[4]s,%[1]s,85,",
+		ZH: "%s：這些學生沒有分數、緩考或者分數有疑問，成績待定：%s\n在%[1]s.csv裡給每人填一個分數；缺考的填「缺考」，並刪掉同一行裡有關緩考的備註。0分旁邊如果有備註或者別的列，可能只是還沒批改，所以確實得0分的要寫進%[3]s，其他分數也可以寫在那裡。那個檔案優先，所以那裡填過的問號也要改成分數：\n  id,assignment,points,penalty\n  %[4]s,%[1]s,85,",
+	}
+	HeldWithoutFile = lang.Text{
+		EN: "These assignments have no file, and are held because their marks may be in a file that does not count: %s\nSave each of the following as CSV under its name in the timetable, such as exam.csv, or move it out of the folder:\n  %s",
+		ZH: "這些項目沒有成績檔案，而它們的分數可能就在某個沒有計入的檔案裡，所以成績待定：%s\n把下面的檔案存成CSV並按課表命名，例如exam.csv；與成績無關的，就移出這個目錄：\n  %s",
+	}
+	PenaltyWithoutPoints = lang.Text{
+		EN: "%s: %s has a penalty but no points, and is held. Move the penalty in decisions.csv to the assignment that was handed in, or delete it.",
+		ZH: "%s：%s有扣分記錄，卻沒有分數，所以成績待定。在decisions.csv裡把這條扣分改到實際交的那項作業上，或者刪掉。",
 	}
 	Decided = lang.Text{
 		EN: "%s: your decision changes the points of %s from %s to %s.",
@@ -107,13 +115,17 @@ var (
 		EN: "It is not clear which column of %.120q counts. Head exactly one column \"points\", and the IDs \"id\". That column must be out of 100, because nothing is scaled, so convert it first if it is not.",
 		ZH: "無法確定%.120q中哪一列應該計分。把要計分的那一列的表頭改成「points」（只能有一列），學號列的表頭寫「學號」。這一列必須是百分制；程式不做換算，不是百分制的要先換算好。",
 	}
+	WhichIDs = lang.Text{
+		EN: "Columns %d and %d both have IDs of the class, and disagree about whose row this is. Head the right column \"id\", and rename the other.",
+		ZH: "第%d列和第%d列裡都有本班的學號，無法確定這一行是誰的成績。把正確的那一列的表頭寫成「學號」，另一列改用別的表頭。",
+	}
 	HeadingsMoved = lang.Text{
-		EN: "The headings %.120q do not match the columns below them. Give every column exactly one heading, even if it is empty.",
-		ZH: "表頭%.120q和下面各行的列數對不上。給每一列都寫一個表頭，不多不少，空列也要寫。",
+		EN: "The headings %.120q do not match the columns below them. Give every column exactly one heading, even if it is empty. If a heading spans several columns, split it, and head only the total \"points\".",
+		ZH: "表頭%.120q和下面各行的列數對不上。給每一列都寫一個表頭，不多不少，空列也要寫。跨了幾列的表頭要拆開，只把總分那一列寫成「points」。",
 	}
 	NotOutOf100 = lang.Text{
-		EN: "%.120q gives the column that counts a maximum other than 100. Nothing is scaled, so add a column that is out of 100, head it \"points\", and give it 100 in this row. Delete the row only if the marks are already out of 100.",
-		ZH: "從%.120q來看，計分的那一列滿分不是100。程式不做換算，所以要另加一列百分制的分數，表頭寫「points」，這一行填100。只有分數已經是百分制時，才可以直接刪掉這一行。",
+		EN: "%.120q gives the column that counts a maximum other than 100. Nothing is scaled, so add a column that is out of 100, head it \"points\", and then delete this line. If the marks are already out of 100, just delete the line.",
+		ZH: "從%.120q來看，計分的那一列滿分不是100。程式不做換算，所以要另加一列百分制的分數，表頭寫「points」，再刪掉這一行。如果分數已經是百分制，直接刪掉這一行即可。",
 	}
 	LowMarks = lang.Text{
 		EN: "The best mark in %s is %g. Marks count as points out of 100, so convert them if they have another scale.",
@@ -138,12 +150,12 @@ var (
 // the rows follows the text.
 var (
 	BadMarks = lang.Text{
-		EN: "%s has marks that cannot be read (%d in all). Write a number from 0 to 100, 0 for an absence, or ? for a deferred or unmarked paper. If the marks are in another column, head that one \"points\".",
+		EN: "%s has marks that cannot be read (%d in all). Write a number from 0 to 100, \"absent\", or ? for a deferred or unmarked paper. If the marks are in another column, head that one \"points\".",
 		ZH: "%s裡有%d個分數無法識別。要填0到100之間的數字或「缺考」；緩考或者還沒批改，就填問號。如果成績在別的列，就把那一列的表頭寫成「points」。",
 	}
 	BadDecisions = lang.Text{
-		EN: "%s has rows that are not a valid decision (%d in all). Each needs an assignment as the timetable names it, such as 2A or exam, and points, a penalty, or both, from 0 to 100 and under their headings. The penalty is a percentage, so a fifth is 20, not 0.2.",
-		ZH: "%s裡有%d行無法識別。作業要寫課表裡的名稱，如2A或exam；分數和扣分比例至少要填一項，都在0到100之間，並且對準表頭。扣兩成要寫20，不能寫0.2。",
+		EN: "%s has rows that are not a valid decision (%d in all). Each needs an assignment as the timetable names it, such as 2A or exam, and points, a penalty, or both, from 0 to 100 and under their headings. Points replace the mark, so write the new total, not +5. The penalty is a percentage, so a fifth is 20, not 0.2.",
+		ZH: "%s裡有%d行無法識別。作業要寫課表裡的名稱，如2A或exam；分數和扣分比例至少要填一項，都在0到100之間，並且對準表頭。這裡的分數會取代原來的分數，所以要寫加分後的結果，不能寫+5。扣兩成要寫20，不能寫0.2。",
 	}
 	UnknownInDecisions = lang.Text{
 		EN: "%s has rows whose ID is not in the class (%d in all). Correct the ID, or delete the row.",
@@ -158,8 +170,8 @@ var (
 		ZH: "%[1]s裡有學號對不上任何學生：這個檔案或名單裡的學號被Excel或WPS當成了數字，丟了開頭的0，或者變成了科學計數法。把這一列的格式設為「文本」，再重新填入學號。",
 	}
 	NotInClass = lang.Text{
-		EN: "These rows do not count, because they have no ID from the class list (%[2]d in all). If one is a student's, correct the ID.",
-		ZH: "下面%[2]d行裡沒有名單上的學號，所以沒有計入成績。如果其中有本班的學生，就改正學號。",
+		EN: "These rows do not count, because they have no ID from the class list (%[2]d in all). If one is a student's, correct the ID. Each ID is listed once, even if it is in several files.",
+		ZH: "下面%[2]d行裡沒有名單上的學號，所以沒有計入成績。如果其中有本班的學生，就改正學號。同一個學號即使出現在幾個檔案裡，也只列出一次。",
 	}
 	SkippedRows = lang.Text{
 		EN: "These rows of %[1]s were skipped, because they do not look like students. If one is, give it a valid ID and a name.",
@@ -171,7 +183,7 @@ var (
 	}
 	UnusualRows = lang.Text{
 		EN: "These rows of %[1]s do not have their numbers where most rows do. They count as they are, so check that no mark has slipped into another column. A resit or a corrected mark belongs in decisions.csv.",
-		ZH: "%[1]s的這些行中，數字的位置和多數行不同，目前仍按計分的那一列計算。核對一下分數有沒有填錯列。補考或覆核後的分數要寫進decisions.csv才會生效。",
+		ZH: "%[1]s的這些行中，數字的位置和多數行不同，目前仍按計分的那一列計算。核對一下分數有沒有填錯列。補考或複核後的分數要寫進decisions.csv才會生效。",
 	}
 	ShiftedRows = lang.Text{
 		EN: "The marks in these rows of %[1]s are held, because a missing or surplus comma seems to have moved them. Give each row one cell for each heading.",
