@@ -193,8 +193,16 @@ func (c *Cluster) checkMonotonic(m *member, st *Status) {
 	case st.Commit < p.Commit:
 		c.fail(Monotonic, m.id, "its commit index fell from %d to %d in term %d", p.Commit, st.Commit, st.Term)
 	case st.Term == p.Term && p.Vote != 0 && st.Vote != p.Vote:
-		c.fail(Monotonic, m.id, "in term %d it voted for S%d, then for S%d", st.Term, p.Vote, st.Vote)
+		c.fail(Monotonic, m.id, "in term %d its vote changed from S%d to %s", st.Term, p.Vote, votedFor(st.Vote))
 	}
+}
+
+// votedFor returns the name of the server that got a vote. The vote 0 means that none has been cast.
+func votedFor(vote uint64) string {
+	if vote == 0 {
+		return "nobody"
+	}
+	return fmt.Sprint("S", vote)
 }
 
 // checkLog records the new entries of a server's log, and checks [LeaderAppendOnly] and [LogMatching]
@@ -498,8 +506,9 @@ func (c *Cluster) checkStable(m *member, st *Status) {
 	index, term := m.disk.last()
 	switch {
 	case state.Term != st.Term || state.Vote != st.Vote:
-		c.fail(StableStorage, m.id, "it is in term %d and voted for S%d, its disk says term %d and S%d, and nothing is being written",
-			st.Term, st.Vote, state.Term, state.Vote)
+		c.fail(StableStorage, m.id,
+			"it is in term %d and voted for %s, its disk says term %d and %s, and nothing is being written",
+			st.Term, votedFor(st.Vote), state.Term, votedFor(state.Vote))
 	case index != st.Last || term != st.LastTerm:
 		c.fail(StableStorage, m.id, "its log ends with entry %d of term %d, on disk with %d of term %d, and nothing is being written",
 			st.Last, st.LastTerm, index, term)

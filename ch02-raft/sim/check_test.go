@@ -3,6 +3,7 @@ package sim
 import (
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
@@ -82,6 +83,20 @@ func TestEachInvariantCanFail(t *testing.T) {
 		require.NotNil(t, r.Failure, "%s: no invariant was violated", c.bug)
 		require.Equal(t, c.rule, r.Failure.Invariant, "%s: %v", c.bug, r.Failure)
 		require.Contains(t, r.Failure.Error(), c.message, c.bug)
+	}
+}
+
+// The vote 0 means that a server has not voted. There is no server S0.
+func TestAMissingVoteIsNotAVoteForS0(t *testing.T) {
+	r, err := Run(toy{"does not save its term"}, steady())
+	require.NoError(t, err)
+	assert.NotContains(t, r.Failure.Message, "S0")
+	assert.NotContains(t, describeStored(Stored{}), "S0")
+
+	for vote, want := range map[uint64]string{0: "from S1 to nobody", 2: "from S1 to S2"} {
+		var c Cluster
+		c.checkMonotonic(&member{shadow: shadow{prev: Status{Vote: 1}}}, &Status{Vote: vote})
+		assert.ErrorContains(t, c.Err(), want)
 	}
 }
 

@@ -280,8 +280,8 @@ func sameEntry(a, b Entry) bool {
 }
 
 func describeStored(s Stored) string {
-	text := fmt.Sprintf("term %d, vote S%d, commit %d, snapshot %d/t%d, entries",
-		s.State.Term, s.State.Vote, s.State.Commit, s.Snapshot.Index, s.Snapshot.Term)
+	text := fmt.Sprintf("term %d, vote for %s, commit %d, snapshot %d/t%d, entries",
+		s.State.Term, votedFor(s.State.Vote), s.State.Commit, s.Snapshot.Index, s.Snapshot.Term)
 	for _, e := range s.Entries {
 		text += fmt.Sprintf(" %d/t%d", e.Index, e.Term)
 	}
