@@ -10,8 +10,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/trace"
 	"insideetcd/ch02-raft/sim"
 	"insideetcd/ch02-raft/sim/paperengine"
@@ -79,6 +81,38 @@ func TestTheTracesOfTwoServersShowAnEntryInFlight(t *testing.T) {
 	end := r.Steps[r.Start].Nodes // Start is the last step.
 	require.Equal(t, []Entry{{Index: 9, Term: 2}}, r.Logs[end[0].Log])
 	require.Equal(t, []Entry{{Index: 9, Synced: true}}, r.Logs[end[1].Log], "a follower's trace does not tell the term")
+}
+
+// sentenceFor returns the sentence for a step with the given event, which is not the first step of its run.
+func sentenceFor(e trace.Event, isOpaque bool) lang.Text {
+	r := NewRecorder()
+	r.Opaque = isOpaque
+	frame := sim.Frame{Servers: make([]sim.ServerFrame, 1)}
+	r.Moved("cluster", frame)
+	r.Event(e)
+	r.Moved("", frame)
+	return r.Texts[r.Steps[1].Sentence]
+}
+
+// A student's node may not have saved what its last status shows, and in the early stages it has no disk at all.
+func TestOnlyAKnownDiskIsMentioned(t *testing.T) {
+	for _, kind := range []trace.Kind{trace.Crash, trace.Start} {
+		e := trace.Event{Kind: kind, Node: 1}
+		assert.Regexp(t, "disk.*磁碟", sentenceFor(e, false).EN+sentenceFor(e, false).ZH)
+		assert.NotRegexp(t, "disk|磁碟", sentenceFor(e, true).EN+sentenceFor(e, true).ZH)
+	}
+	assert.Contains(t, sentenceFor(trace.Event{Kind: trace.Crash, Node: 1}, true).EN, "last status")
+}
+
+// A student's node does not report its vote, so a candidate that tries again changes nothing but its term. In a trace,
+// every event is a step of its own.
+func TestAChangeIsNotCalledNothing(t *testing.T) {
+	newTerm := trace.Event{Kind: trace.Term, Node: 1, Term: 3}
+	assert.Equal(t, "S1 enters term 3.", sentenceFor(newTerm, true).EN)
+	assert.Equal(t, "S1 enters term 3.", sentenceFor(newTerm, false).EN)
+
+	savedTerm := trace.Event{Kind: trace.Save, Node: 1, Term: 3}
+	assert.Equal(t, "S1 writes to its disk.", sentenceFor(savedTerm, false).EN)
 }
 
 // Read must refuse a file that is empty, malformed or endless. It must also refuse a recording that refers to a

@@ -160,6 +160,9 @@ func hasText(_ *Recorder, e trace.Event) bool    { return e.Text != "" }
 
 func isFirstStep(r *Recorder, _ trace.Event) bool { return len(r.Steps) == 0 }
 
+// hasUnknownDisk reports whether nothing may be said about a node's disk, or even that the node has one.
+func hasUnknownDisk(r *Recorder, _ trace.Event) bool { return r.Opaque }
+
 // mayLackVotes reports whether a node has become the leader, which a bug may let it do without a majority.
 func mayLackVotes(r *Recorder, e trace.Event) bool {
 	return r.Suspect && e.Text == sim.Leader.String()
@@ -189,8 +192,13 @@ var eventSentences = []struct {
 	only func(*Recorder, trace.Event) bool
 	text lang.Text
 }{
+	{trace.Crash, hasUnknownDisk, lang.Text{
+		EN: "S{node} crashes. The picture shows its last status.",
+		ZH: "S{node}當機，圖中是它最後一次報告的狀態。",
+	}},
 	{trace.Crash, nil, lang.Text{EN: "S{node} crashes. Only its disk remains.", ZH: "S{node}當機，只剩下磁碟上的資料。"}},
 	{trace.Start, isFirstStep, lang.Text{EN: "S{node} starts.", ZH: "S{node}啟動。"}},
+	{trace.Start, hasUnknownDisk, lang.Text{EN: "S{node} restarts.", ZH: "S{node}重新啟動。"}},
 	{trace.Start, nil, lang.Text{EN: "S{node} restarts from its disk.", ZH: "S{node}用磁碟上的資料重新啟動。"}},
 	{trace.Role, mayLackVotes, lang.Text{
 		EN: "S{node} becomes the leader of term {term}.",
@@ -275,9 +283,11 @@ var eventSentences = []struct {
 	{trace.Deliver, isRefused, lang.Text{EN: "S{node} learns that S{peer} has refused.", ZH: "S{node}得知S{peer}拒絕了。"}},
 	{trace.Deliver, isVote, lang.Text{EN: "S{node} receives a vote from S{peer}.", ZH: "S{node}收到S{peer}的一票。"}},
 	{trace.Deliver, nil, lang.Text{EN: "S{node} receives {message} from S{peer}.", ZH: "S{node}收到S{peer}的{message}。"}},
+	{trace.Term, nil, lang.Text{EN: "S{node} enters term {term}.", ZH: "S{node}進入任期{term}。"}},
 	{trace.Apply, nil, lang.Text{EN: "S{node} applies entry {index}.", ZH: "S{node}套用條目{index}。"}},
 	{trace.Saved, nil, lang.Text{EN: "S{node}'s disk has finished writing.", ZH: "S{node}的磁碟寫完了。"}},
 	{trace.Send, nil, lang.Text{EN: "S{node} sends {message}.", ZH: "S{node}送出{message}。"}},
+	{trace.Save, nil, lang.Text{EN: "S{node} writes to its disk.", ZH: "S{node}寫入磁碟。"}},
 }
 
 var (
