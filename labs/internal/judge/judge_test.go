@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"insideetcd/ch01-intro/model"
+	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch02-raft/sim/record"
 	"insideetcd/labs/internal/track"
 	"insideetcd/labs/own/node"
@@ -132,6 +133,12 @@ var others = map[string]func(node.Event, node.Start){
 			child := exec.Command(os.Args[0], "node", "sleeps")
 			child.Stdout = os.Stdout
 			child.Start()
+		}
+	},
+	"asks for votes": func(e node.Event, start node.Start) {
+		if e.Start != nil {
+			say("status", node.Status{Role: "follower"})
+			say("send", node.Message{To: start.Peers[0], Body: json.RawMessage(`{"type":"vote"}`)})
 		}
 	},
 	"forgets deletions": func(e node.Event, _ node.Start) {
@@ -267,4 +274,12 @@ func TestAFailureIsShrunkAndReportedWithTheLog(t *testing.T) {
 	recording, err := record.Read(strings.NewReader(string(f.Recording)))
 	require.NoError(t, err, "the playground must be able to open the recording")
 	require.Equal(t, "the data model", recording.Texts[recording.Steps[recording.Start].Broken].EN)
+}
+
+// PROTOCOL.md calls a request for a vote "vote". Without the quotes, the replay would say that a vote has arrived.
+func TestAReplayQuotesTheNameOfAMessage(t *testing.T) {
+	f := try(t, "2/calm", "asks for votes").Failure
+	recording, err := record.Read(strings.NewReader(string(f.Recording)))
+	require.NoError(t, err)
+	require.Contains(t, recording.Texts, lang.Text{EN: `S2 receives "vote" from S1.`, ZH: `S2收到S1的"vote"。`})
 }

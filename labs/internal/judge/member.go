@@ -1,9 +1,9 @@
 package judge
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/json"
+	"fmt"
 	"slices"
 	"time"
 
@@ -334,12 +334,15 @@ type body json.RawMessage
 func (b body) String() string { return string(b[:min(len(b), maxLineBytes)]) }
 
 // kindOf returns the label that a message gets when a run is replayed in a browser. The label is the
-// message's "type" field if there is one, and otherwise "message".
+// message's "type" field if there is one, and otherwise "message". The field is put in quotes, because the student
+// chose it: a message named "vote" may well be a request for a vote.
 func kindOf(text []byte) string {
 	var named struct{ Type string }
 	_ = json.Unmarshal(text, &named) // the body does not have to be an object
-	kind := named.Type[:min(len(named.Type), 30)]
-	return cmp.Or(string(bytes.ToValidUTF8([]byte(kind), nil)), "message")
+	if named.Type == "" {
+		return "message"
+	}
+	return fmt.Sprintf("%.30q", named.Type)
 }
 
 // Tick implements [sim.Node].
