@@ -369,16 +369,20 @@ const replayCommand = "go run ./labs trace -open"
 // isSimulated reports whether the lab's last test runs clusters in the simulator, as it does in the chapters on Raft.
 func isSimulated(l lab.Lab) bool { return l.ID[0] == '2' || l.ID[0] == '3' }
 
+// replayTimeLimit is how long check waits for a simulation that it runs only to decide whether to offer a replay.
+const replayTimeLimit = 5 * time.Second
+
 // hasReplay reports whether [replayCommand] has something to show after a test has failed. Only the checkpoint
-// records a simulation, so hasReplay may have to run it. It does not do so if the code hangs, because that
-// would take a minute.
+// records a simulation, so hasReplay may have to run it. It reports false if that takes too long, because the
+// checkpoint also runs the code of later tasks, which may hang.
 func hasReplay(ctx context.Context, binary *runner.Binary, l lab.Lab, failed outcome) bool {
 	top, _, _ := strings.Cut(failed.test, "/")
 	if !isSimulated(l) || top == l.Mutants.Test || failed.Status == runner.TimedOut {
 		return false
 	}
 	if top != l.Hidden.Test {
-		failed, _ = runTest(ctx, binary, l, l.Hidden.Test) // if it cannot run, its output offers no recording
+		// If the checkpoint cannot run, its output offers no recording.
+		failed.Result, _ = binary.Run(ctx, l.Hidden.Test, runner.Limits{Time: replayTimeLimit}, "-test.failfast")
 	}
 	return watchCommand.MatchString(failed.Output)
 }

@@ -40,6 +40,26 @@ func TestCheckOffersOnlyAReplayThatExists(t *testing.T) {
 	assert.NotContains(t, l.runs("trace -open"), "written")
 }
 
+// Task 2 has a mistake that would lead to a replay, but the simulation is stuck in task 3. The stall stands for an
+// endless loop. It ends after half a minute, so a check that waited that long would offer the replay.
+func TestCheckDoesNotWaitForAStuckSimulation(t *testing.T) {
+	testenv.Long(t)
+	l := newLearner(t)
+	l.starts("")
+	l.solves("2A.1")
+	l.solves("2A.2")
+	l.solves("2A.3")
+	l.replaces("s.votedFor = m.From\n", "\n")
+	require.Contains(t, l.runs("check"), replayCommand)
+
+	const task3 = "func (s *Server) becomeLeader() {"
+	l.replaces("package paper\n", "package paper\n\nimport (\n\"sync\"\n\"time\"\n)\n")
+	l.replaces(task3, "var stall = sync.OnceFunc(func() { time.Sleep(30 * time.Second) })\n\n"+task3+"\nstall()")
+	said := l.runs("check")
+	require.Regexp(t, `(?s)▶ 2A\.2.*expected.*labs hint`, said)
+	assert.NotContains(t, said, replayCommand)
+}
+
 // The page shows the reference's code for each step that names a rule.
 func TestALabsReplayClaimsNothingThatOnlyHoldsForTheReference(t *testing.T) {
 	testenv.Long(t)
@@ -82,6 +102,7 @@ func TestARemovedRulesDemoOpensWhereSomethingBreaks(t *testing.T) {
 			first := recording.Steps[recording.Start]
 			assert.NotZero(t, first.Broken)
 			assert.Contains(t, recording.Texts[first.Sentence].EN, b.ID)
+			assert.NotContains(t, recording.Texts[first.Story].EN, "S0", "the servers are numbered from 1")
 			if b.ID == "ch02-vote-not-persisted" {
 				assert.True(t, first.Nodes[first.Subject-1].Writing, "the vote must not be drawn as saved")
 			}
