@@ -56,22 +56,36 @@ type Class struct {
 	Students []string      // the IDs of all students in the class
 	Journal  string        // the file in which finished reports are saved
 	Progress io.Writer     // receives one line for each submission
+
+	// Replaces is the file of earlier results that the new ones will replace, if there is one. HadPoints lists
+	// the students who have points in it.
+	Replaces  string
+	HadPoints []string
 }
 
 func (c Class) say(text lang.Text, args ...any) string {
 	return fmt.Sprintf(text.In(c.In), args...)
 }
 
-// Grade grades the submissions in dir, each of which is a directory or a zip file.
+// Grade grades the submissions in dir, each of which is a directory or a zip file. It refuses to begin if a student
+// who had points has no submission. If ctx is canceled, it returns an error, and saves no result that ends after that.
 func (c Class) Grade(ctx context.Context, dir string) (Table, error) {
 	table, err := c.collect(dir)
 	if err != nil {
 		return nil, err
 	}
+
+	var dropped []string
 	for _, row := range table {
 		if row.Problem != "" {
 			fmt.Fprintf(c.Progress, "%s  %s\n", report.Printable(row.name()), row.Problem)
 		}
+		if row.File == "" && slices.Contains(c.HadPoints, row.Student) {
+			dropped = append(dropped, row.Student)
+		}
+	}
+	if dropped != nil {
+		return nil, texts.Errorf(texts.OutputHasMorePoints, c.Replaces, dir, strings.Join(dropped, " "))
 	}
 
 	if err := c.gradeAll(ctx, dir, table.graded()); err != nil {
@@ -96,13 +110,13 @@ func (c Class) gradeAll(ctx context.Context, dir string, rows Table) error {
 	}
 	reports := journal.Open[report.Report](c.Journal, version)
 
-	group, ctx := errgroup.WithContext(ctx)
+	group, running := errgroup.WithContext(ctx)
 	group.SetLimit(min(2, runtime.GOMAXPROCS(0)))
 	var progress sync.Mutex // protects done and c.Progress
 	done := 0
 	for _, row := range rows {
 		group.Go(func() error {
-			resumed, err := c.grade(ctx, reports, filepath.Join(dir, row.File), row)
+			resumed, err := c.grade(running, reports, filepath.Join(dir, row.File), row)
 			if affectsOneSubmission(err) {
 				// The journal does not save errors, so the next run grades this submission again.
 				row.unfinished = true
@@ -125,7 +139,7 @@ func (c Class) gradeAll(ctx context.Context, dir string, rows Table) error {
 			return nil
 		})
 	}
-	return group.Wait()
+	return cmp.Or(group.Wait(), ctx.Err())
 }
 
 // affectsOneSubmission reports whether the other submissions can still be graded after err.
@@ -247,7 +261,9 @@ func (c Class) grade(
 
 	key := fmt.Sprintln(c.Subject.ID(), c.In, row.Student, inputs)
 	row.Report, resumed, err = reports.Do(key, func() (report.Report, error) {
-		return c.Subject.Grade(ctx, files, row.Student)
+		// An interruption stops the student's programs and their tools, which can look like any other failure.
+		r, err := c.Subject.Grade(ctx, files, row.Student)
+		return r, cmp.Or(ctx.Err(), err)
 	})
 	return resumed, err
 }

@@ -170,3 +170,24 @@ func TestEachStudentGetsFeedbackOnTheBestSubmission(t *testing.T) {
 	require.NoError(t, err)
 	require.Regexp(t, "(?s)85 of 100 points.*a write was lost", string(feedback))
 }
+
+// interrupted is a subject whose grading is interrupted, and which reports that as the submission's own failure.
+type interrupted struct {
+	failsOnce
+	interrupt func()
+}
+
+func (s *interrupted) Grade(context.Context, fs.FS, string) (report.Report, error) {
+	s.interrupt()
+	return report.Report{}, s.err
+}
+
+func TestAnInterruptedResultIsNeitherUsedNorSaved(t *testing.T) {
+	for _, err := range []error{nil, texts.Errorf(texts.NoRuntime, "perl", "killed", "perl")} {
+		ctx, interrupt := context.WithCancel(t.Context())
+		subject := &interrupted{failsOnce{err: err}, interrupt}
+		c := Class{Subject: subject, Root: "../../..", Journal: t.TempDir() + "/journal", Progress: io.Discard}
+		assert.ErrorIs(t, c.gradeAll(ctx, t.TempDir(), Table{{Student: "ann"}}), context.Canceled)
+		assert.NoFileExists(t, c.Journal)
+	}
+}

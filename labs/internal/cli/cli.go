@@ -171,12 +171,12 @@ func (p *program) run(ctx context.Context, dir string, args []string) (err error
 		return texts.Errorf(texts.NoCommand, args[0])
 	}
 
-	p.root = track.Find(dir)
-	p.isTrack = p.root != ""
-	if !p.isTrack {
-		if p.root, err = module.Find(dir); err != nil {
-			return err
-		}
+	// The inner one counts, because a submission that was unpacked above the clone looks like a workspace.
+	p.root, err = module.Find(dir)
+	if workspace := track.Find(dir); workspace != "" && len(workspace) >= len(p.root) {
+		p.root, p.isTrack = workspace, true
+	} else if err != nil {
+		return err
 	}
 	state, _ := lab.ReadState(os.DirFS(p.root)) // only a workspace has a state file
 	if p.langFlag == "" {

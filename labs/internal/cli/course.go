@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"insideetcd/labs/internal/atomicfile"
 	"insideetcd/labs/internal/course"
 	"insideetcd/labs/internal/lab"
 	"insideetcd/labs/internal/module"
@@ -57,8 +58,8 @@ func runPack(_ context.Context, p *program, args []string) error {
 		return err
 	}
 	file := filepath.Join(p.root, fmt.Sprintf("lab-%s-%s.zip", state.Lab, state.Student))
-	if err := os.WriteFile(file, packed, 0o644); err != nil {
-		return fmt.Errorf("labs: %w", err)
+	if err := atomicfile.Write(file, packed, 0o644); err != nil {
+		return err
 	}
 	p.say(texts.Packed, file)
 

@@ -31,6 +31,7 @@ type grading struct {
 	lab        string // the ID of a lab, or of a stage of "Build your own etcd"
 	student    string
 	format     string // one of report.Formats
+	output     string // the file for the results, or "" to print them
 
 	key     course.Key
 	sandbox sandbox.Level
@@ -51,7 +52,7 @@ func runGrade(ctx context.Context, p *program, args []string) (err error) {
 	set.StringVar(&g.format, "format", "text", p.sprintf(texts.FlagFormat, strings.Join(report.Formats, ", ")))
 	level := set.String("sandbox", string(sandbox.Full), texts.FlagSandbox.In(p.in))
 	keyFile := set.String("key", "", texts.FlagKey.In(p.in))
-	output := set.String("o", "", texts.FlagOutput.In(p.in))
+	set.StringVar(&g.output, "o", "", texts.FlagOutput.In(p.in))
 	if err := parse(set, args); err != nil {
 		return err
 	}
@@ -97,7 +98,13 @@ func runGrade(ctx context.Context, p *program, args []string) (err error) {
 	if g.all != "" {
 		write = p.gradeClass
 	}
-	return p.writeTo(*output, inputs, func(w io.Writer) error { return write(ctx, w, g) })
+	return p.writeTo(g.output, inputs, func(w io.Writer) error {
+		err := write(ctx, w, g)
+		if ctx.Err() != nil {
+			return texts.Errorf(texts.Interrupted)
+		}
+		return err
+	})
 }
 
 // writeTo calls write and saves its output to file, but only if write succeeds. If file is empty, the
@@ -133,13 +140,20 @@ func (p *program) grader(labID string, g grading) (grade.Grader, error) {
 	return grade.Grader{Root: clone, Lab: l, In: g.in, Sandbox: g.sandbox}, err
 }
 
-// subject returns a grader for the lab or stage that g names. The caller must close the grader.
-func (p *program) subject(g grading) (class.Subject, error) {
-	if !track.IsID(g.lab) {
-		grader, err := p.grader(g.lab, g)
-		return &class.Lab{Grader: grader, Key: g.key}, err
+// subject returns a grader for the lab or stage that g names. It refuses if the results would take the place of
+// another assignment's points. The caller must close the grader.
+func (p *program) subject(g grading) (subject class.Subject, err error) {
+	if track.IsID(g.lab) {
+		subject, err = p.stageGrader(g)
+	} else {
+		var grader grade.Grader
+		grader, err = p.grader(g.lab, g)
+		subject = &class.Lab{Grader: grader, Key: g.key}
 	}
-	return p.stageGrader(g)
+	if err == nil && course.IsForAnother(g.output, subject.ID()) {
+		return nil, texts.Errorf(texts.OutputIsForAnother, g.output, subject.ID())
+	}
+	return subject, err
 }
 
 // stageGrader returns a grader for the stage that g names. The caller must close the grader.
@@ -186,6 +200,10 @@ func (p *program) stageGrader(g grading) (*track.Grader, error) {
 
 // gradeOne grades a single submission and writes the report to w.
 func (p *program) gradeOne(ctx context.Context, w io.Writer, g grading) error {
+	if wouldReplace(g.output) && class.IsTable(g.output) {
+		return texts.Errorf(texts.OutputIsForClass, g.output)
+	}
+
 	// The user's own workspace is graded as it is, whatever else it contains. Any other submission is searched.
 	files := os.DirFS(g.submission)
 	var upload *lab.Upload
@@ -270,6 +288,9 @@ func (p *program) gradeClass(ctx context.Context, w io.Writer, g grading) error 
 		Students: students,
 		Journal:  p.cache("grades.json"),
 		Progress: os.Stderr,
+	}
+	if wouldReplace(g.output) {
+		c.Replaces, c.HadPoints = g.output, course.StudentsWithPoints(g.output, g.class)
 	}
 	table, err := c.Grade(ctx, g.all)
 	if err != nil {

@@ -137,3 +137,39 @@ func TestAWatchOutlastsAMissingFile(t *testing.T) {
 	require.NoError(t, run(ctx, l.workspace, w, []string{"check", "-watch"}))
 	require.Regexp(t, `(?s)▶ 2A.1.*is missing.*✓ 2A.c`, w.String())
 }
+
+// With GOFLAGS=-mod=mod, Go refuses to work below a go.work file, so a workspace gets one only if it needs it.
+func TestALabsWorkspaceHasAGoWorkFileOnlyBelowAnother(t *testing.T) {
+	l := afterAnUpdate(t)
+	require.NoFileExists(t, filepath.Join(l.workspace, "go.work"))
+
+	l.workspace = l.clone
+	project := t.TempDir()
+	write(t, project, "go.work", nil)
+	require.NoError(t, os.Mkdir(filepath.Join(project, "inner"), 0o755))
+	require.NoError(t, os.Rename(linkTo(t, t.TempDir()), filepath.Join(project, "outward")))
+	for _, parent := range []string{project, linkTo(t, filepath.Join(project, "inner")), filepath.Join(project, "outward")} {
+		l.runs("start 2A", filepath.Join(parent, "lab"))
+		require.FileExists(t, filepath.Join(parent, "lab", "go.work"))
+	}
+
+	write(t, l.clone, "go.work", []byte("use ../other\n"))
+	l.starts("")
+	require.NotContains(t, string(read(t, l.workspace, "go.work")), "other")
+}
+
+func TestStartNamesTheFileOfASubmissionAboveTheClone(t *testing.T) {
+	for _, id := range []string{"2A", "own"} {
+		l := afterAnUpdate(t)
+		home, err := filepath.EvalSymlinks(filepath.Dir(l.clone))
+		require.NoError(t, err)
+		require.NoError(t, lab.State{Lab: id}.Write(home))
+
+		l.workspace = l.clone
+		stray := filepath.Join(home, lab.StateFile)
+		dir := filepath.Join(home, "below-"+id)
+		require.Contains(t, l.runs("start 2A", dir), stray)
+		require.NoError(t, os.Remove(stray))
+		require.Contains(t, l.runs("start 2A", dir), "is ready")
+	}
+}

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"errors"
 	"io/fs"
 	"maps"
 	"os"
@@ -9,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"insideetcd/labs/internal/atomicfile"
 	"insideetcd/labs/internal/course"
 	"insideetcd/labs/internal/lab"
 	"insideetcd/labs/internal/texts"
@@ -20,30 +20,23 @@ import (
 // prepareOutput checks that a command may write to file, and returns a function that writes it. Commands call it
 // before they begin their work, which can take an hour. The inputs are the files and folders that the command reads.
 func (p *program) prepareOutput(file string, inputs ...string) (save func([]byte) error, err error) {
-	info, err := os.Stat(file)
-	isNew := errors.Is(err, fs.ErrNotExist)
-	if err == nil && !info.Mode().IsRegular() && !info.IsDir() {
+	if info, err := os.Stat(file); err == nil && !info.Mode().IsRegular() && !info.IsDir() {
 		// A device or a pipe cannot be replaced.
 		return func(content []byte) error { return os.WriteFile(file, content, 0o644) }, nil
 	}
 
-	if info, err = probe(file); err != nil {
+	target, info, undo, err := atomicfile.Probe(file, 0o644)
+	if err != nil {
 		return nil, texts.Errorf(texts.CannotWrite, file, err)
 	}
-	if stdout, _ := os.Stdout.Stat(); os.SameFile(info, stdout) {
+	defer undo()
+
+	if isStdout(info) {
 		// If this file were replaced, whatever else is printed would be lost.
 		return func(content []byte) error {
 			_, err := os.Stdout.Write(content)
 			return err
 		}, nil
-	}
-
-	target, err := filepath.EvalSymlinks(file)
-	if err != nil {
-		target = file // some drives on Windows do not support the call
-	}
-	if isNew {
-		defer os.Remove(target)
 	}
 
 	if strings.EqualFold(filepath.Base(target), course.DecisionsFile) || filepath.Ext(target) == ".go" ||
@@ -56,23 +49,18 @@ func (p *program) prepareOutput(file string, inputs ...string) (save func([]byte
 		}
 	}
 
-	return func(content []byte) error {
-		if err := replaceFile(target, content, info.Mode()); err != nil {
-			return texts.Errorf(texts.CannotWrite, file, err)
-		}
-		return nil
-	}, nil
+	return func(content []byte) error { return atomicfile.Write(file, content, 0o644) }, nil
 }
 
-// probe checks that file is writable, and describes it. It creates the file if necessary, so that a new file can be
-// recognized in the same way as an existing one, however its path is spelled.
-func probe(file string) (fs.FileInfo, error) {
-	f, err := os.OpenFile(file, os.O_WRONLY|os.O_CREATE, 0o644)
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	return f.Stat()
+func isStdout(file fs.FileInfo) bool {
+	stdout, _ := os.Stdout.Stat()
+	return os.SameFile(file, stdout)
+}
+
+// wouldReplace reports whether writing the output to file would replace an earlier file.
+func wouldReplace(file string) bool {
+	info, err := os.Stat(file)
+	return err == nil && info.Mode().IsRegular() && !isStdout(info)
 }
 
 // workFiles returns the paths of the files that hold a student's work and progress. Some of them may not exist.
@@ -108,20 +96,4 @@ func contains(path string, file fs.FileInfo) bool {
 	return os.SameFile(info, file) || slices.ContainsFunc(entries, func(e fs.DirEntry) bool {
 		return e.Type() != fs.ModeSymlink && contains(filepath.Join(path, e.Name()), file)
 	})
-}
-
-// replaceFile gives file the new content, or leaves it as it was if that fails.
-func replaceFile(file string, content []byte, mode fs.FileMode) error {
-	temp, err := os.CreateTemp(filepath.Dir(file), ".labs-")
-	if err != nil {
-		return err
-	}
-	defer os.Remove(temp.Name())
-
-	_ = temp.Chmod(mode) // some file systems have no permissions
-	_, err = temp.Write(content)
-	if err := errors.Join(err, temp.Sync(), temp.Close()); err != nil {
-		return err
-	}
-	return os.Rename(temp.Name(), file)
 }

@@ -1,11 +1,14 @@
 package cli
 
 import (
+	"context"
 	"encoding/json"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/fstest"
 
 	"insideetcd/labs/internal/course"
 	"insideetcd/labs/internal/lab"
@@ -140,4 +143,69 @@ func TestTheOutputNeverReplacesAStudentsWork(t *testing.T) {
 	for range 2 {
 		require.Contains(t, student.runs("trace -o failure.html"), "The report is in")
 	}
+}
+
+func TestTheResultsAreNotNamedAfterAnotherAssignment(t *testing.T) {
+	runs := newCourseFolder(t)
+	for _, file := range []string{"points/2B.csv", "points/own.3.csv", "points/Oral.CSV", "midterm.csv"} {
+		require.Contains(t, runs(gradeInbox, file), "2A.csv")
+		require.NoFileExists(t, file)
+	}
+	for _, command := range []string{gradeInbox, "grade -submission inbox/visitor -lab 2A -sandbox none"} {
+		require.Contains(t, runs(command, "points/exam.csv"), "2A.csv")
+		require.Equal(t, "ann,50\n", string(read(t, "points", "exam.csv")))
+	}
+	for _, file := range []string{"points/2a.CSV", "2B.txt", "late.csv"} {
+		require.Contains(t, runs(gradeInbox, file), "The report is in")
+	}
+}
+
+// Ann's submission is not in the inbox, as if that were a second folder with only the late work.
+func TestTheResultsDoNotDropAStudentsPoints(t *testing.T) {
+	runs := newCourseFolder(t)
+	for _, earlier := range []string{"student,points\nANN,80\n", "学号,总分\nann,0\n", "ann,?\n"} {
+		write(t, "points", "2A.csv", []byte(earlier))
+		require.Regexp(t, `: ann .*one folder`, runs(gradeInbox, "points/2A.csv"))
+		require.Equal(t, earlier, string(read(t, "points", "2A.csv")))
+	}
+
+	for _, earlier := range []string{"student,points\nann,\ndropout,80\n", "no points"} {
+		write(t, "points", "2A.csv", []byte(earlier))
+		require.Contains(t, runs(gradeInbox, "points/2A.csv"), "The report is in")
+	}
+
+	write(t, "points", "2A.csv", []byte("ann,80\n"))
+	require.NoError(t, os.Rename("inbox/stranger.zip", "inbox/ann.zip"))
+	require.Contains(t, runs(gradeInbox, "points/2A.csv"), "The report is in")
+}
+
+func TestOneReportDoesNotReplaceTheResultsOfAClass(t *testing.T) {
+	runs := newCourseFolder(t)
+	for _, language := range []string{"en", "zh-CN", "zh-TW"} {
+		runs(gradeInbox+" -lang "+language, "points/2A.csv")
+		require.Contains(t, runs("grade -submission inbox/visitor -lab 2A -sandbox none", "points/2A.csv"), "whole class")
+	}
+}
+
+// An interrupted grader cannot start Python, which must not be taken for a machine without it.
+func TestAnInterruptedGradingReplacesNothing(t *testing.T) {
+	judge = lenientJudge{}
+	t.Cleanup(func() { judge = nil })
+	clone := newLearner(t).clone
+	newCourseFolder(t)
+	require.NoError(t, os.CopyFS(".", fstest.MapFS{
+		"go.mod":             {Data: []byte("module insideetcd\n")},
+		"inbox/ann/node.txt": {Data: []byte("python")},
+		"inbox/ann/main.py":  {},
+		"own.1.csv":          {Data: []byte("ann,80")},
+		"feedback/ann.txt":   {},
+	}))
+	require.NoError(t, lab.State{Clone: clone}.Write("."))
+
+	ctx, interrupt := context.WithCancel(t.Context())
+	interrupt()
+	command := "grade -all inbox -lab own.1 -key secret -class class.csv -sandbox none -feedback feedback -o own.1.csv"
+	require.ErrorContains(t, run(ctx, ".", io.Discard, strings.Fields(command)), "interrupted")
+	require.Equal(t, "ann,80", string(read(t, ".", "own.1.csv")))
+	require.FileExists(t, "feedback/ann.txt")
 }

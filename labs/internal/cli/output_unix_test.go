@@ -11,6 +11,10 @@ import (
 	"syscall"
 	"testing"
 
+	"insideetcd/labs/internal/journal"
+	"insideetcd/labs/internal/lab"
+
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
@@ -36,13 +40,66 @@ func TestSymbolicLinksDoNotHideAnInput(t *testing.T) {
 	require.Contains(t, runs(gradeInbox, "2A.csv"), "The report is in")
 }
 
-// A limit on the size of files stands in for a full disk. It would also hit the log that `go test` keeps, so the
-// test runs again in a process of its own.
+// ranInChild runs the test again in a process of its own, and reports true. In that process, it reports false.
+func ranInChild(t *testing.T) bool {
+	if os.Getenv("LABS_TEST_CHILD") != "" {
+		return false
+	}
+	t.Setenv("LABS_TEST_CHILD", "1")
+	output, err := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$").CombinedOutput()
+	require.NoError(t, err, "%s", output)
+	return true
+}
+
+// withFullDisk calls f while the size of files is limited. That would also hit the log that `go test` keeps, so the
+// test must use [ranInChild].
+func withFullDisk(t *testing.T, f func()) {
+	var original syscall.Rlimit
+	require.NoError(t, syscall.Getrlimit(syscall.RLIMIT_FSIZE, &original))
+	require.NoError(t, syscall.Setrlimit(syscall.RLIMIT_FSIZE, &syscall.Rlimit{Cur: 10, Max: original.Max}))
+	f()
+	require.NoError(t, syscall.Setrlimit(syscall.RLIMIT_FSIZE, &original))
+}
+
+func TestAFullDiskLeavesEarlierWorkWhole(t *testing.T) {
+	if ranInChild(t) {
+		return
+	}
+
+	syscall.Umask(0o077)
+	judge = lenientJudge{}
+	inLab, onTrack := afterAnUpdate(t), newLearner(t)
+	workspace := t.TempDir()
+	onTrack.runs("start own -in python -student s1", workspace)
+	onTrack.workspace = workspace
+
+	for zip, l := range map[string]*learner{"lab-2A-s1.zip": inLab, "own-s1.zip": onTrack} {
+		l.runs("pack")
+		for command, file := range map[string]string{"pack": zip, "hint": lab.StateFile} {
+			before := read(t, l.workspace, file)
+			var said string
+			withFullDisk(t, func() { said = l.runs(command) })
+			assert.Equal(t, len(before), len(read(t, l.workspace, file)), file)
+			assert.Contains(t, said, "disk")
+
+			info, err := os.Stat(filepath.Join(l.workspace, file))
+			require.NoError(t, err)
+			assert.EqualValues(t, 0o600, info.Mode(), "the umask applies")
+		}
+	}
+
+	file := filepath.Join(t.TempDir(), "grades.json")
+	grade := func(student string) (resumed bool) {
+		_, resumed, _ = journal.Open[int](file, "v1").Do(student, func() (int, error) { return 80, nil })
+		return resumed
+	}
+	grade("ann")
+	withFullDisk(t, func() { grade("bob") })
+	assert.True(t, grade("ann"))
+}
+
 func TestTheOutputIsReplacedWholeOrNotAtAll(t *testing.T) {
-	if os.Getenv("LABS_TEST_CHILD") == "" {
-		t.Setenv("LABS_TEST_CHILD", "1")
-		output, err := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$").CombinedOutput()
-		require.NoError(t, err, "%s", output)
+	if ranInChild(t) {
 		return
 	}
 
@@ -53,12 +110,11 @@ func TestTheOutputIsReplacedWholeOrNotAtAll(t *testing.T) {
 	before := string(read(t, "elsewhere", "book.csv"))
 	write(t, "points", "exam.csv", []byte("ann,70\n"))
 
-	var original syscall.Rlimit
-	require.NoError(t, syscall.Getrlimit(syscall.RLIMIT_FSIZE, &original))
-	require.NoError(t, syscall.Setrlimit(syscall.RLIMIT_FSIZE, &syscall.Rlimit{Cur: 10, Max: original.Max}))
-	said := runs(makeGradebook, "link")
-	runs(makeGradebook, "elsewhere/new.csv")
-	require.NoError(t, syscall.Setrlimit(syscall.RLIMIT_FSIZE, &original))
+	var said string
+	withFullDisk(t, func() {
+		said = runs(makeGradebook, "link")
+		runs(makeGradebook, "elsewhere/new.csv")
+	})
 
 	require.Equal(t, before, string(read(t, "elsewhere", "book.csv")))
 	require.Contains(t, said, "disk")
@@ -100,4 +156,11 @@ func TestTheOutputMayBeARedirectedStandardOutput(t *testing.T) {
 	runs(makeGradebook, fmt.Sprint("/dev/fd/", log.Fd()))
 	fmt.Println("after")
 	require.Regexp(t, `(?s)^before.*ann,Ann Lee,50.0.*after`, string(read(t, ".", "log")))
+
+	// Points that are already in the log are not replaced, so they must not stop the grading.
+	require.NoError(t, log.Truncate(0))
+	_, err = log.Seek(0, io.SeekStart)
+	require.NoError(t, err)
+	fmt.Println("ann,80")
+	require.Contains(t, runs(gradeInbox, fmt.Sprint("/dev/fd/", log.Fd())), "The report is in")
 }

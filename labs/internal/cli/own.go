@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/labs/internal/atomicfile"
 	"insideetcd/labs/internal/cmdline"
 	"insideetcd/labs/internal/lab"
 	"insideetcd/labs/internal/texts"
@@ -286,7 +287,7 @@ func (o *own) pack(_ context.Context, args []string) error {
 	}
 
 	file := filepath.Join(o.root, "own-"+student+".zip")
-	if err := os.WriteFile(file, packed, 0o644); err != nil {
+	if err := atomicfile.Write(file, packed, 0o644); err != nil {
 		return err
 	}
 	o.say(texts.TrackPacked, names, file)

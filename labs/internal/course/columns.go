@@ -179,8 +179,7 @@ func (s pointsSheet) headingSpansColumns() bool {
 
 var firstNumber = regexp.MustCompile(`\d+([.,]\d+)?`)
 
-// checkMaximum returns an error if a title, a footnote or a row of maximums says that the column that counts is not
-// out of 100.
+// checkMaximum returns an error if a title, a footnote or a row gives the points a maximum other than 100.
 func (s pointsSheet) checkMaximum() error {
 	for _, r := range slices.Concat(s.titles, s.others) {
 		isText := r.line < s.students[0].line || r.width() == 1

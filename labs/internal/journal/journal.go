@@ -9,6 +9,8 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+
+	"insideetcd/labs/internal/atomicfile"
 )
 
 // Journal stores results of type T, each under a hash of the inputs that it was computed from. It is
@@ -67,5 +69,5 @@ func (j *Journal[T]) save() error {
 	if err := os.MkdirAll(filepath.Dir(j.file), 0o755); err != nil {
 		return err
 	}
-	return os.WriteFile(j.file, text, 0o600)
+	return atomicfile.Write(j.file, text, 0o600)
 }

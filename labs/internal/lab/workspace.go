@@ -15,6 +15,7 @@ import (
 
 	"insideetcd/final/course/overlay"
 	"insideetcd/final/course/walk"
+	"insideetcd/labs/internal/atomicfile"
 	"insideetcd/labs/internal/module"
 	"insideetcd/labs/internal/texts"
 )
@@ -107,10 +108,7 @@ func (s State) Write(root string) error {
 	if err != nil {
 		return fmt.Errorf("lab: %w", err)
 	}
-	if err := os.WriteFile(filepath.Join(root, StateFile), append(text, '\n'), 0o644); err != nil {
-		return fmt.Errorf("lab: %w", err)
-	}
-	return nil
+	return atomicfile.Write(filepath.Join(root, StateFile), append(text, '\n'), 0o644)
 }
 
 // Start creates a workspace in dir, which must be empty or not exist yet. The workspace is a copy of
@@ -140,9 +138,13 @@ func (l Lab) Start(dir string, s State) error {
 		return err
 	}
 
-	// Go uses the nearest go.work file. If that were one of another project, `go run ./labs` would fail.
-	if err := os.WriteFile(filepath.Join(dir, "go.work"), []byte("go 1.26.0\n\nuse .\n"), 0o644); err != nil {
-		return fmt.Errorf("lab: %w", err)
+	// Go uses the nearest go.work file. If that were one of another project, `go run ./labs` would fail. A
+	// workspace gets its own only then, because Go refuses GOFLAGS=-mod=mod below any such file.
+	resolved, _ := filepath.EvalSymlinks(dir) // Go searches either path, depending on how it is started
+	if isBelowGoWork(dir) || isBelowGoWork(resolved) {
+		if err := os.WriteFile(filepath.Join(dir, "go.work"), []byte("go 1.26.0\n\nuse .\n"), 0o644); err != nil {
+			return fmt.Errorf("lab: %w", err)
+		}
 	}
 
 	s.Lab = l.ID
@@ -154,17 +156,30 @@ func (l Lab) Start(dir string, s State) error {
 	return s.Write(dir)
 }
 
+// isBelowGoWork reports whether dir or a folder above it has a go.work file.
+func isBelowGoWork(dir string) bool {
+	_, err := os.Stat(filepath.Join(dir, "go.work"))
+	return err == nil || dir != filepath.Dir(dir) && isBelowGoWork(filepath.Dir(dir))
+}
+
 // CheckNewDir returns an error if a workspace cannot be created at the absolute path dir, either
 // because dir is not empty or because it is inside the clone at root or inside another workspace.
 func CheckNewDir(root, dir string) error {
 	if entries, err := os.ReadDir(dir); err == nil && len(entries) > 0 {
 		return texts.Errorf(texts.DirNotEmpty, dir)
 	}
-	if outer := enclosing(root, dir); outer != "" {
-		outside := filepath.Join(filepath.Dir(outer), filepath.Base(dir))
-		return texts.Errorf(texts.DirInside, dir, outer, outside)
+	outer := enclosing(root, dir)
+	if outer == "" {
+		return nil
 	}
-	return nil
+
+	outside := filepath.Join(filepath.Dir(outer), filepath.Base(dir))
+	inside := texts.Errorf(texts.DirInside, dir, outer, outside)
+	state := filepath.Join(outer, StateFile)
+	if _, err := os.Stat(state); err == nil {
+		return texts.Errorf(texts.MarkedAsWorkspace, inside, state)
+	}
+	return inside
 }
 
 // enclosing returns the outermost folder above dir that is a workspace or the clone at root, or "" if there is none.

@@ -200,6 +200,10 @@ var (
 		EN: "%s is inside %s. A workspace must be outside the clone and outside other workspaces. Choose another directory, such as:\n  %s",
 		ZH: "%s位於%s之內。工作區不能放在專案目錄或者其他工作區裡面。換一個目錄，例如：\n  %s",
 	}
+	MarkedAsWorkspace = lang.Text{
+		EN: "%v\nIf the outer folder is not a workspace, and you only unpacked a submission there, delete this hidden file instead:\n  %s",
+		ZH: "%v\n如果外層目錄並不是工作區，只是在那裡解壓過作業，那麼刪掉下面這個隱藏檔案即可：\n  %s",
+	}
 	FileMissing = lang.Text{EN: "A file that this lab needs is missing: %v", ZH: "缺少本實驗需要的檔案：%v"}
 	WhichLab    = lang.Text{
 		EN: "%s has no .lab.json, so you need to specify the lab with -lab.",

@@ -111,6 +111,10 @@ var (
 		EN: "A node may have at most %d source files, with a total of %d MiB.",
 		ZH: "節點的原始碼最多只能有%d個檔案，總大小不能超過%d MiB。",
 	}
+	FullestFolder = lang.Text{
+		EN: "%v\nThe folder with the most files is %q. Move whatever is not part of your node out of the workspace.",
+		ZH: "%v\n檔案最多的目錄是%q。把不屬於節點的檔案移出工作區。",
+	}
 	DoesNotBuild = lang.Text{EN: "Your node does not build:%s", ZH: "你的節點建置失敗：%s"}
 	StarterFails = lang.Text{
 		EN: "Not graded: the starter code for %s does not build in the sandbox. Install that language where all users can read it, and grade again.\n%v",

@@ -172,7 +172,8 @@ const builtFile = ".cache/built"
 func (l Language) build(ctx context.Context, level sandbox.Level, dir, home string) (Program, error) {
 	runtime, installDir, err := l.findRuntime(ctx, level)
 	if err != nil {
-		return Program{}, texts.Errorf(texts.NoRuntime, l.Runtime[0], err, cmp.Or(l.Install, l.Runtime[0]))
+		missing := texts.Errorf(texts.NoRuntime, l.Runtime[0], err, cmp.Or(l.Install, l.Runtime[0]))
+		return Program{}, cmp.Or(ctx.Err(), missing)
 	}
 	files, err := sources(os.DirFS(dir), l.Files...)
 	if err != nil {

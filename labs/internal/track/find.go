@@ -21,7 +21,11 @@ func (g *Grader) Find(u *lab.Upload) (fs.FS, error) {
 
 	work := u.NewWork()
 	nodes := map[string][]string{} // maps the folder of each node to the paths of its source files
+	venvs := map[string][]string{} // has a key for each virtual environment
 	for _, f := range u.Files {
+		if path.Base(f.Name) == venvFile {
+			venvs[path.Dir(f.Name)] = nil
+		}
 		if path.Base(f.Name) != NodeFile {
 			continue
 		}
@@ -38,7 +42,9 @@ func (g *Grader) Find(u *lab.Upload) (fs.FS, error) {
 	var strays []lab.UploadedFile
 	for _, f := range u.Files {
 		folder, name, ok := locate(nodes, f.Name)
-		if !isSource(strings.TrimSuffix(name, ".txt"), language.Files) {
+		_, nameInVenv, _ := locate(venvs, f.Name)
+		isLibrary := len(nameInVenv) < len(name) // the environment is inside the node, and not around it
+		if isLibrary || !isSource(strings.TrimSuffix(name, ".txt"), language.Files) {
 			continue
 		}
 		if nameOfACopy.MatchString(path.Base(name)) {

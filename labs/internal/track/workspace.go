@@ -13,6 +13,7 @@ import (
 	"context"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"os/exec"
 	"path"
@@ -253,28 +254,51 @@ func isSource(name string, suffixes []string) bool {
 	return !strings.HasPrefix(path.Base(name), ".")
 }
 
-// sources returns the files in a tree that satisfy [isSource].
+// venvFile marks a folder as a virtual environment of Python, which holds installed libraries and can have any name.
+const venvFile = "pyvenv.cfg"
+
+// sources returns the files in a tree that satisfy [isSource], except for those in virtual environments.
 func sources(tree fs.FS, suffixes ...string) (Files, error) {
 	files := Files{}
 	size := 0
+	isTooLarge := func() bool { return size > maxBytes || len(files) > maxFiles }
 	err := fs.WalkDir(tree, ".", func(name string, d fs.DirEntry, err error) error {
 		if err != nil || name == "." {
 			return err
 		}
 
-		if d.IsDir() && isSkipped(name) {
-			return fs.SkipDir
+		if d.IsDir() {
+			if _, err := fs.Stat(tree, path.Join(name, venvFile)); err == nil || isSkipped(name) {
+				return fs.SkipDir
+			}
 		}
 		if d.IsDir() || !isSource(name, suffixes) {
 			return nil
 		}
 
-		files[name], err = lab.ReadFile(tree, name)
-		size += len(files[name])
-		if size > maxBytes || len(files) > maxFiles {
-			return texts.Errorf(texts.TooLarge, maxFiles, maxBytes>>20)
+		files[name] = nil // beyond the limits, a file is only counted
+		if !isTooLarge() {
+			files[name], err = lab.ReadFile(tree, name)
+			size += len(files[name])
 		}
 		return err
 	})
+	if isTooLarge() {
+		limit := texts.Errorf(texts.TooLarge, maxFiles, maxBytes>>20)
+		return files, texts.Errorf(texts.FullestFolder, limit, files.fullestFolder())
+	}
 	return files, err
+}
+
+// fullestFolder returns the folder at the top of the tree that has the most files, or "." for the top itself.
+func (f Files) fullestFolder() (fullest string) {
+	counts := map[string]int{}
+	for _, name := range slices.Sorted(maps.Keys(f)) {
+		folder, _, _ := strings.Cut(path.Dir(name), "/")
+		counts[folder]++
+		if counts[folder] > counts[fullest] {
+			fullest = folder
+		}
+	}
+	return fullest
 }

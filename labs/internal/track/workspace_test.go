@@ -1,6 +1,7 @@
 package track
 
 import (
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -30,4 +31,39 @@ func TestStartCreatesNoWorkspaceFromAnIncompleteClone(t *testing.T) {
 	require.ErrorIs(t, err, fs.ErrNotExist)
 	require.ErrorContains(t, err, "go.sum")
 	require.NoDirExists(t, workspace)
+}
+
+// withLibraries returns a node in Python with more libraries in the folder env than a node may have files.
+func withLibraries() fstest.MapFS {
+	tree := fstest.MapFS{NodeFile: {Data: []byte("python")}, "main.py": {}}
+	for i := range 150 {
+		tree[fmt.Sprintf("core/%d.py", i)] = &fstest.MapFile{}
+	}
+	for i := range maxFiles {
+		tree[fmt.Sprintf("env/lib/%d/setup.py", i)] = &fstest.MapFile{}
+	}
+	return tree
+}
+
+func TestTheLimitOnFilesNamesTheFullestFolder(t *testing.T) {
+	_, err := sources(withLibraries(), ".py")
+	require.ErrorContains(t, err, `"env"`)
+}
+
+func TestAVirtualEnvironmentIsNotPartOfTheNode(t *testing.T) {
+	tree := withLibraries()
+	tree["env/pyvenv.cfg"] = &fstest.MapFile{}
+	tree["pyvenv.cfg"] = &fstest.MapFile{} // the node's own folder is never skipped
+	files, err := sources(tree, ".py")
+	require.NoError(t, err)
+	require.Len(t, files, 151)
+
+	// A student may also hand in the whole folder.
+	dir := t.TempDir()
+	require.NoError(t, os.CopyFS(filepath.Join(dir, "myetcd"), tree))
+	upload := lab.Open(dir)
+	defer upload.Close()
+	found, err := (&Grader{Languages: Languages{"python": {Files: []string{".py"}}}}).Find(upload)
+	require.NoError(t, err)
+	require.Len(t, found, 152)
 }
