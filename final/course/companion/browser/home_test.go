@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"net/http"
 	"os/exec"
+	"slices"
 	"sync/atomic"
 	"testing"
 
@@ -132,10 +133,6 @@ func TestTheFrontDoorOfARunningCluster(t *testing.T) {
 			assert.False(t, eval[bool](b, fmt.Sprintf(`!!$("[data-thing='saved %s']")`, absent)), fault)
 			b.click("#revive")
 			b.waitFor(`$$("[data-thing^=saved]").length === 3`)
-
-			// The earlier steps still show what happened at the time.
-			b.click("#back")
-			b.waitFor(`!$("[data-thing='saved %s']")`, absent)
 		}
 	})
 
@@ -189,16 +186,14 @@ func TestTheFrontDoorPlaysARecording(t *testing.T) {
 	b.finishWelcome("hello")
 }
 
-// Without a trace, the map knows only of two copies: m2 has confirmed the put, and m3 has won the election after m2
-// was killed.
-func TestTheMapKeepsTheCopiesOfAPutWithoutATrace(t *testing.T) {
+// playEditedRecording opens the home page with a recording that edit has changed.
+func playEditedRecording(t *testing.T, edit func(before, write map[string]any)) *tab {
 	const file = "/static/home-recording.json"
 	text, err := fs.ReadFile(project, "final/course/companion"+file)
 	require.NoError(t, err)
 	var recording map[string]any
 	require.NoError(t, json.Unmarshal(text, &recording))
-	write := recording["write"].(map[string]any)
-	write["index"], write["hops"] = 0, []any{}
+	edit(recording["before"].(map[string]any), recording["write"].(map[string]any))
 
 	mux := http.NewServeMux()
 	mux.Handle("/", pages)
@@ -207,6 +202,27 @@ func TestTheMapKeepsTheCopiesOfAPutWithoutATrace(t *testing.T) {
 	})
 	b := newTab(t, mux)
 	b.open("/en/")
+	return b
+}
+
+// The trace lacks m1, which has caught up since the put. The earlier steps must still show what happened at the time.
+// This test uses a recording, because a real member that comes back may cause an election, which ends the stepping.
+func TestTheMapShowsALateCopyOnlyAtTheLastStep(t *testing.T) {
+	b := playEditedRecording(t, func(before, write map[string]any) {
+		isOfM1 := func(hop any) bool { return hop.(map[string]any)["member"] == "m1" }
+		write["hops"] = slices.DeleteFunc(write["hops"].([]any), isOfM1)
+		m1 := before["members"].([]any)[0].(map[string]any)
+		m1["commit"] = write["index"]
+	})
+	b.waitFor(`$("#kill") && $("[data-thing='saved m1']")`)
+	b.click("#back")
+	b.waitFor(`!$("[data-thing='saved m1']")`)
+}
+
+// Without a trace, the map knows only of two copies: m2 has confirmed the put, and m3 has won the election after m2
+// was killed.
+func TestTheMapKeepsTheCopiesOfAPutWithoutATrace(t *testing.T) {
+	b := playEditedRecording(t, func(_, write map[string]any) { write["index"], write["hops"] = 0, []any{} })
 	b.click("#kill")
 	b.waitFor(`$("#read")`)
 	for name, want := range map[string]string{"m1": "?", "m2": "hello", "m3": "hello"} {

@@ -81,33 +81,33 @@ function progressOf({ write, station, status }) {
 // stations inside it, and is returned as "inside". The others are returned in drawing order. After
 // an election, the new leader trades places with the member that received the write, and the rest
 // stay where they are.
-function seatsOf({ status, write }) {
+function seatsOf({ status, write, host }) {
   const named = name => status.members.find(member => member.name === name);
   const first = named(write?.member) ?? named(status.leader) ?? status.members[0];
-  const inside = named(status.leader) ?? first;
+  const inside = named(status.leader) ?? named(host) ?? first;
   const others = status.members.filter(member => member !== first);
   return { inside, others: others.map(member => (member === inside ? first : member)) };
 }
 
-// markedStation returns the name of the station to highlight. After the reader has killed the
-// leader, that is "majority" while the others vote, and then "disk", where the new leader has its
-// own copy of the write.
-function markedStation({ station, status, killed, read }) {
+// markedStation returns the name of the station to highlight. Once the put's leader is gone, that
+// is "majority" while the others vote, and then "disk", where the new leader has its own copy.
+function markedStation({ station, status, isPast, read }) {
   if (read) return read.station;
-  if (killed) return status.leader ? "disk" : "majority";
+  if (isPast) return status.leader ? "disk" : "majority";
   return station;
 }
 
 export function TheMap({ state, view, say, linkToLesson }) {
   const { status, write } = state;
   const { inside, others } = seatsOf(state);
-  const props = { ...state, ...progressOf(state), view, say };
+  const isPast = state.killed || state.sentence === "elected";
+  const props = { ...state, ...progressOf(state), isPast, view, say };
 
   return html`
     <g class=${hue(write?.term ?? inside?.term)}>
       ${view.outlines.map(box => html`<${Rect} box=${box} class="member" rx="20" />`)}
       ${order.map(name => {
-        const isMarked = name === markedStation(state);
+        const isMarked = name === markedStation(props);
         return html`<${Label} ...${{ name, isMarked, view, say, linkToLesson }} />`;
       })}
       <${Wires} others=${others} ...${props} />
@@ -202,18 +202,18 @@ function Wire({ name, points, look, isUsed }) {
   `;
 }
 
-function Wires({ others, view, killed, read, reached, wasCounted }) {
-  // The path of the put is no longer shown after the kill, because it was in the old leader.
+function Wires({ others, view, isPast, read, reached, wasCounted }) {
+  // The path of the put is not shown after an election, because it was in the old leader.
   // A get reaches the store only after a majority has confirmed that the leader still leads.
   const hasAskedFollowers = Boolean(read) && read.station !== "server";
   const isAnswered = read?.station === "result";
   const readWires = { server: Boolean(read), store: isAnswered, result: isAnswered };
   const wires = Object.entries(view.wires).map(([name, points]) => {
-    const isUsed = killed ? readWires[name] : reached(name);
+    const isUsed = isPast ? readWires[name] : reached(name);
     return { name, points, look: stations[name].wire, isUsed };
   });
   const acknowledgments = others.map(({ name, down, cut }, i) => {
-    const isUsed = killed ? hasAskedFollowers && !down && !cut : wasCounted(name);
+    const isUsed = isPast ? hasAskedFollowers && !down && !cut : wasCounted(name);
     return { name, points: view.followers[i].wire, isUsed };
   });
 
@@ -248,7 +248,7 @@ function Label({ name, isMarked, view, say, linkToLesson }) {
   `;
 }
 
-function Clock({ ms, killed, view, say }) {
+function Clock({ ms, isPast, view, say }) {
   const { client, result } = view.boxes;
   const x = client.left + 20;
   const y = (client.y + result.y) / 2;
@@ -256,7 +256,7 @@ function Clock({ ms, killed, view, say }) {
   return html`
     <path class="ahead" d="M${x} ${client.bottom + 10}V${result.top - 10}" />
     ${ms > 0 &&
-    !killed &&
+    !isPast &&
     html`
       <text x=${x + 16} y=${y} class="title" data-clock>${ms.toFixed(2)} ms</text>
       <text x=${x + 16} y=${y + 20} class="soft">${say("elapsed")}</text>
@@ -292,14 +292,14 @@ export function valueIn(output, say) {
 }
 
 // Terminals draws the command and its response.
-function Terminals({ write, killed, read, reached, view, say }) {
+function Terminals({ write, isPast, read, reached, view, say }) {
   const { client, result } = view.boxes;
   const command = read ? "get " + write.key : (write?.line ?? "");
   const left = client.left + 12;
   const maxWidth = 0.78 * client.width;
 
   const value = read?.output !== undefined && valueIn(read.output, say);
-  const response = killed ? value : reached("result") && "OK";
+  const response = isPast ? value : reached("result") && "OK";
   const width = response && Math.min(maxWidth, widthOf(response) + 40);
   const entry = { x: left + width / 2, y: result.y + 10, width, text: response, look: "disk" };
 
@@ -316,9 +316,9 @@ function Terminals({ write, killed, read, reached, view, say }) {
 }
 
 // Server draws the station "server", where the client's request waits for its response.
-function Server({ box, write, killed, read, reached, view, say }) {
-  const isThere = killed ? read : reached("server");
-  const isAnswered = killed ? read?.output !== undefined : reached("result");
+function Server({ box, write, isPast, read, reached, view, say }) {
+  const isThere = isPast ? read : reached("server");
+  const isAnswered = isPast ? read?.output !== undefined : reached("result");
   const request = { x: box.left + 12 + entryWidth / 2, y: box.y, look: "memory" };
   const motion = thing("request", { from: [view.boxes.client] });
 
@@ -360,9 +360,8 @@ function Log({ box, write, reached, view }) {
 }
 
 // Majority draws a circle for each member, and fills it if the member had saved the write by the
-// time of the commit. After the reader has killed the leader, the circles show which members are
-// still up.
-function Majority({ box, others, status, killed, wasCounted, isUnknown, view, say }) {
+// time of the commit. Once the put's leader is gone, the circles show which members are up.
+function Majority({ box, others, status, isPast, wasCounted, isUnknown, view, say }) {
   const all = status.members.length;
   const pitch = Math.min(56, (box.width - 12) / all);
   const r = Math.min(17, pitch / 2 - 1);
@@ -372,7 +371,7 @@ function Majority({ box, others, status, killed, wasCounted, isUnknown, view, sa
     const { name } = member;
     const place = { x: box.x + (i - (all - 1) / 2) * pitch, y: box.y, r, name };
     const from = view.followers[others.indexOf(member)]?.wire ?? view.wires.majority;
-    if (killed) {
+    if (isPast) {
       const look = member.down ? "down" : classes("disk", hue(member.term));
       return html`<${Circle} look=${look} ...${place} />`;
     }

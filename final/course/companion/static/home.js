@@ -1,7 +1,5 @@
 // This module runs the home page, on which the reader sends a put, watches it in slow motion, kills
-// the leader, and reads the key back. The page shows a map of the cluster, on which the put travels
-// from one station, such as the log or the disk, to the next. A sentence above the map says
-// what is happening.
+// the leader, and reads the key back. A sentence above the map says what is happening.
 //
 // This module owns the state. home-cluster.js talks to the cluster, home-map.js draws the state,
 // and motion.js animates each change.
@@ -29,6 +27,8 @@ const beginning = {
   // write is the put that the map shows, and station is how far that put has traveled.
   write: null,
   station: "client",
+  // host names the leader that the map is about.
+  host: "",
   // killed is the member that the reader has killed.
   killed: null,
   // read is the get, once it has been sent. It has a station of its own, and gains an output when
@@ -53,10 +53,18 @@ function linkToLesson(number) {
   return lesson && linkTo(lesson.url);
 }
 
-// set changes the state and redraws everything.
+// set changes the state and redraws everything. If the focused control is lost, the focus moves to
+// the next one, or waits for it on the sentence.
 function set(change) {
+  const focused = document.activeElement.closest(".narration *");
   state = { ...state, ...change };
   render(html`<${Welcome} />`, $("#welcome"));
+  if (!focused) return;
+
+  if (!focused.isConnected || focused.matches(change.sentence ? ":disabled, h2" : ":disabled")) {
+    const next = $(".stepper :enabled") ?? $(".narration :is(a, button)") ?? $(".sentence");
+    next.focus({ preventScroll: true });
+  }
 }
 
 // show animates a change of the state, and then pauses so that the reader can read the new
@@ -98,19 +106,26 @@ const outlineOf = status =>
     key === "commit" ? includesWrite(value, state.write) : value,
   );
 
+// ended keeps a leader's requests from appearing inside its successor.
+const ended = { station: "result", read: null };
+
 // catchUp brings the map up to date with the cluster, unless an action is under way.
 function catchUp() {
   if (state.busy) return;
 
   const status = latestStatus ?? state.status;
   const isFirst = state.status.members.length === 0;
+  const elected = { ...ended, status, host: status.leader, sentence: "elected" };
   if (isFirst || outlineOf(status) === outlineOf(state.status)) {
     set({ status });
-  } else if (state.sentence !== "electing" || !status.leader) {
+  } else if (state.sentence !== "electing") {
+    if (status.members.some(m => m.name === state.host && m.down)) perform(showCrash);
+    else show(state.write && status.leader && status.leader !== state.host ? elected : { status });
+  } else if (!status.leader) {
     show({ status });
   } else if (status.term > state.killed.term) {
     // A status with an older term is ignored, because it was taken before the kill.
-    show({ status, sentence: "elected" });
+    show(elected);
   }
 }
 
@@ -149,19 +164,23 @@ function route() {
 
 async function put(line) {
   const write = await cluster.put(line, state.status.leader);
-  const status = { ...(latestStatus ?? state.status), leader: write.member };
+  const host = write.member;
+  const status = { ...(latestStatus ?? state.status), leader: host };
 
   for (const station of route()) {
-    await show({ ...beginning, write, status, station, sentence: station + "Now" });
+    await show({ ...beginning, write, host, status, station, sentence: station + "Now" });
   }
 }
 
 async function killLeader() {
-  const killed = state.status.members.find(({ name }) => name === state.status.leader);
-  await cluster.act(killed.name, "kill");
+  await cluster.act(state.host, "kill");
+  await showCrash();
+}
 
+function showCrash() {
+  const killed = state.status.members.find(({ name }) => name === state.host);
   const members = state.status.members.map(m => (m === killed ? { ...m, down: true } : m));
-  await show({ killed, status: { leader: "", members }, sentence: "electing" }, 1800);
+  return show({ ...ended, killed, status: { leader: "", members }, sentence: "electing" }, 1800);
 }
 
 async function readBack() {
@@ -182,9 +201,9 @@ const absentMembers = () => state.status.members.filter(member => member.down ||
 
 // nextAction returns the label and the action of the button next to the sentence, if there is one.
 function nextAction() {
-  const { sentence, status } = state;
+  const { sentence, status, killed } = state;
   const absent = absentMembers();
-  const wouldKill = sentence === "resultNow" && status.leader;
+  const wouldKill = state.station === "result" && !killed && status.leader;
 
   // First offer to bring a member back if there is no majority, or would be none after the kill.
   const remaining = status.members.length - absent.length - (wouldKill ? 1 : 0);
@@ -195,7 +214,7 @@ function nextAction() {
   }
 
   if (wouldKill) return { id: "kill", label: say("kill"), action: killLeader };
-  if (sentence === "elected") return { id: "read", label: say("read"), action: readBack };
+  if (sentence === "elected" && killed) return { id: "read", label: say("read"), action: readBack };
   return null;
 }
 
@@ -246,7 +265,7 @@ function Prompt() {
 
 // Stepper lets readers go through the write again at their own pace.
 function Stepper() {
-  if (state.busy || !state.write || state.killed) return null;
+  if (state.busy || !state.sentence.endsWith("Now")) return null;
 
   function drawButton(id, direction) {
     const station = route()[route().indexOf(state.station) + direction];
@@ -256,7 +275,8 @@ function Stepper() {
       scrollToMarked();
     };
     const press = () => move($(".stage"), update, direction);
-    return html`<button id=${id} disabled=${!station} onclick=${press}>${say(id)}</button>`;
+    const props = { id, disabled: !station, onclick: press, onkeydown: pressedOnce.onkeydown };
+    return html`<button ...${props}>${say(id)}</button>`;
   }
   return html`<div class="stepper push">${drawButton("back", -1)}${drawButton("forward", 1)}</div>`;
 }
@@ -308,7 +328,7 @@ function Welcome() {
   return html`
     <div class="narration">
       <div>
-        <h2 class="sentence" aria-live="polite">${sentence}</h2>
+        <h2 class="sentence" tabindex="-1" aria-live="polite">${sentence}</h2>
         <${Note} />
       </div>
       <${Prompt} />
