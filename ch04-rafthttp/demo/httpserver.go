@@ -57,7 +57,7 @@ func serve(server *http.Server) (addr string, stop func()) {
 	go func() { ended <- server.Serve(l) }()
 	return l.Addr().String(), func() {
 		_ = server.Close()
-		<-ended
+		_ = <-ended // Serve always fails once the server is closed
 	}
 }
 

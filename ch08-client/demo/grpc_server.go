@@ -78,7 +78,7 @@ func register() (seen []string, err error) {
 	go func() { ended <- server.Serve(l) }() // returns after Stop
 	defer func() {
 		server.Stop()
-		<-ended
+		_ = <-ended // the calls report any failure of the server
 	}()
 
 	for name, service := range server.GetServiceInfo() {

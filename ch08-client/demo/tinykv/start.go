@@ -25,7 +25,7 @@ func Start(kv pb.KVServer) (addr string, stop func()) {
 	go func() { ended <- server.Serve(l) }()
 	return l.Addr().String(), func() {
 		server.Stop()
-		<-ended
+		_ = <-ended // the calls report any failure of the server
 	}
 }
 

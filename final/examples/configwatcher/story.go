@@ -53,7 +53,7 @@ func story(ctx context.Context) error {
 
 	fmt.Println("5. The program is disconnected. Meanwhile the settings change, and the history is compacted.")
 	pause()
-	<-ended
+	_ = <-ended // the error only says that run was canceled
 	put("workers", "32")
 	put("greeting", "welcome back")
 	if err := cluster.Compact(ctx); err != nil {
@@ -64,7 +64,7 @@ func story(ctx context.Context) error {
 	go func() { ended <- w.run(watching) }()
 	<-reported
 	pause()
-	<-ended
+	_ = <-ended // the error only says that run was canceled
 	return nil
 }
 
