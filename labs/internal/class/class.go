@@ -139,7 +139,18 @@ func (c Class) gradeAll(ctx context.Context, dir string, rows Table) error {
 			return nil
 		})
 	}
-	return cmp.Or(group.Wait(), ctx.Err())
+	return cmp.Or(group.Wait(), Interruption(ctx))
+}
+
+// Interruption is like ctx.Err, but first waits a moment for a Ctrl-C that has already been pressed. That signal also
+// goes to the student's programs and their tools, and can stop them before it cancels ctx. Their exit then looks like
+// any other failure, so no result can be trusted until Interruption has returned nil.
+func Interruption(ctx context.Context) error {
+	select {
+	case <-ctx.Done():
+	case <-time.After(100 * time.Millisecond):
+	}
+	return ctx.Err()
 }
 
 // affectsOneSubmission reports whether the other submissions can still be graded after err.
@@ -261,9 +272,8 @@ func (c Class) grade(
 
 	key := fmt.Sprintln(c.Subject.ID(), c.In, row.Student, inputs)
 	row.Report, resumed, err = reports.Do(key, func() (report.Report, error) {
-		// An interruption stops the student's programs and their tools, which can look like any other failure.
 		r, err := c.Subject.Grade(ctx, files, row.Student)
-		return r, cmp.Or(ctx.Err(), err)
+		return r, cmp.Or(Interruption(ctx), err)
 	})
 	return resumed, err
 }

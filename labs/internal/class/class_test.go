@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"testing/fstest"
+	"testing/synctest"
+	"time"
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/labs/internal/grade"
@@ -182,12 +184,15 @@ func (s *interrupted) Grade(context.Context, fs.FS, string) (report.Report, erro
 	return report.Report{}, s.err
 }
 
+// The signal stops the student's program a little before it cancels the context.
 func TestAnInterruptedResultIsNeitherUsedNorSaved(t *testing.T) {
-	for _, err := range []error{nil, texts.Errorf(texts.NoRuntime, "perl", "killed", "perl")} {
-		ctx, interrupt := context.WithCancel(t.Context())
-		subject := &interrupted{failsOnce{err: err}, interrupt}
-		c := Class{Subject: subject, Root: "../../..", Journal: t.TempDir() + "/journal", Progress: io.Discard}
-		assert.ErrorIs(t, c.gradeAll(ctx, t.TempDir(), Table{{Student: "ann"}}), context.Canceled)
-		assert.NoFileExists(t, c.Journal)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		for _, err := range []error{nil, texts.Errorf(texts.NoRuntime, "perl", "killed", "perl")} {
+			ctx, cancel := context.WithCancel(t.Context())
+			subject := &interrupted{failsOnce{err: err}, func() { time.AfterFunc(20*time.Millisecond, cancel) }}
+			c := Class{Subject: subject, Root: "../../..", Journal: t.TempDir() + "/journal", Progress: io.Discard}
+			assert.ErrorIs(t, c.gradeAll(ctx, t.TempDir(), Table{{Student: "ann"}}), context.Canceled)
+			assert.NoFileExists(t, c.Journal)
+		}
+	})
 }

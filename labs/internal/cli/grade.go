@@ -100,7 +100,7 @@ func runGrade(ctx context.Context, p *program, args []string) (err error) {
 	}
 	return p.writeTo(g.output, inputs, func(w io.Writer) error {
 		err := write(ctx, w, g)
-		if ctx.Err() != nil {
+		if err != nil && ctx.Err() != nil {
 			return texts.Errorf(texts.Interrupted)
 		}
 		return err
@@ -248,7 +248,7 @@ func (p *program) gradeOne(ctx context.Context, w io.Writer, g grading) error {
 	}
 
 	r, err := subject.Grade(ctx, files, g.student)
-	if err != nil {
+	if err := cmp.Or(class.Interruption(ctx), err); err != nil {
 		return err
 	}
 	return report.Write(w, g.format, r, g.in)

@@ -54,8 +54,9 @@ var (
 	maximumLabel = inBothScripts(`滿分|分值|^max(imum)?\.?(points|score|marks?)?$|possible|outof|fullmark`)
 )
 
-// statedMaximum matches the words with which a title or a footnote gives the maximum, up to the number.
-var statedMaximum = inBothScripts(`(滿分|總分|\bout of|full marks?)[\s:,為]*\d+`)
+// statedMaximum matches the words with which a title or a footnote gives the maximum, but not a duration.
+var statedMaximum = inBothScripts(`(滿分|總分|\bout of|(full|total|maximum) (marks?|points))[\s:,為]*\d+|` +
+	`\(\d+ ?(分|points|marks)\)|\d+分制|(共|卷面)\d+分([^鐘]|$)`)
 
 // readPointsSheet reads a file of points, and applies the first four rules.
 func readPointsSheet(file string, class roster) (pointsSheet, error) {

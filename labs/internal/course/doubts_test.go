@@ -69,6 +69,10 @@ func TestATitleMayGiveTheMaximum(t *testing.T) {
 		"期中考试（满分８０分，时间100分钟）\n学号,成绩\n" + marks,
 		"期中考試,,滿分：,80\n學號,成績\n" + marks,
 		"期中考试 总分：150\n" + marks,
+		"Total marks: 80\n" + marks,
+		"Midterm (80 points)\n" + marks,
+		"期中考试（80分制）\n" + marks,
+		"期中考试（共五题，共80分）\n" + marks,
 		"学号,成绩\n" + marks + "注：满分为80分",
 	} {
 		rows, said := gradebookWith(t, files{"midterm.csv": sheet})
@@ -76,7 +80,9 @@ func TestATitleMayGiveTheMaximum(t *testing.T) {
 		assert.Regexp(t, `midterm.csv, line \d: .*other than 100`, said, sheet)
 	}
 
-	for _, title := range []string{"期中考试 满分100 90分钟", "满分：100,时长：90", "Midterm (90 minutes)", "满分人数：3"} {
+	for _, title := range []string{
+		"期中考试 满分100 90分钟", "满分：100,时长：90", "Midterm (90 minutes)", "满分人数：3", "2026分布式（共90分钟）",
+	} {
 		requireCleanGradebook(t, files{"midterm.csv": title + "\n学号,成绩\n" + marks})
 	}
 

@@ -18,11 +18,11 @@ var (
 	}
 	OutputHasMorePoints = lang.Text{
 		EN: "Nothing was graded, because %s has points for students who have no submission in %s: %s\nPut all work, including late work, into one folder. Delete the old file only if you have removed those submissions on purpose.",
-		ZH: "沒有開始評分。%s裡有這些學生的分數，%s裡卻沒有他們的作業：%s\n把所有作業（包括遲交的）放進同一個目錄。只有這些作業確實是有意移走的，才可以刪掉舊檔案再評分。",
+		ZH: "沒有開始評分。%s裡有這些學生的分數，%s裡卻沒有他們的作業：%s\n把所有作業（包括遲交的）放進同一個目錄。如果這些作業是你有意移走的，就先刪掉舊的成績檔案，再重新評分。",
 	}
 	OutputIsForClass = lang.Text{
-		EN: "%s was not written, because it has the results of a whole class. To add late work, put it into the folder with the other submissions, and use -all. Otherwise give -o another path.",
-		ZH: "沒有寫入%s，因為它儲存著全班的成績。要補評遲交的作業，就把它和其他作業放在同一個目錄裡，再用-all評分；否則在-o後面換一個路徑。",
+		EN: "%s was not written, because it has the results of a whole class. To add late work, put it into the folder with the other submissions, and use -all. Otherwise give -o a path outside the folder of points.",
+		ZH: "沒有寫入%s，因為裡面是全班的成績。要補評遲交的作業，就把它和其他作業放在同一個目錄裡，再用-all評分；否則在-o後面換一個成績目錄以外的路徑。",
 	}
 	Interrupted = lang.Text{
 		EN: "Grading was interrupted. Run the same command again to finish it.",

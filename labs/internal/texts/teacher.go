@@ -45,16 +45,16 @@ var (
 	NoMarks = lang.Text{EN: "%s: column %d%s counts, and has no marks.", ZH: "%s：按第%d列%s計分，這一列還沒有分數。"}
 	Held    = lang.Text{EN: "held", ZH: "待定"}
 	HeldLab = lang.Text{
-		EN: "%s: the points of these students are held: %s\nRead the notes in %[1]s.csv. Then grade again, or enter the points that you award in %[3]s, as in this example:\n  id,assignment,points,penalty\n  %[4]s,%[1]s,85,",
-		ZH: "%s：這些學生的成績待定：%s\n先看%[1]s.csv裡的備註，然後重新評分，或者把你決定給的分數寫進%[3]s，例如：\n  id,assignment,points,penalty\n  %[4]s,%[1]s,85,",
+		EN: "%s: the points of these students are held: %s\nUnless another note says how to release them, read the notes in %[1]s.csv. Then grade again, or enter the points that you award in %[3]s, as in this example:\n  id,assignment,points,penalty\n  %[4]s,%[1]s,85,",
+		ZH: "%s：這些學生的成績待定：%s\n如果其他提示沒有說明處理辦法，就先看%[1]s.csv裡的備註，然後重新評分，或者把你決定給的分數寫進%[3]s，例如：\n  id,assignment,points,penalty\n  %[4]s,%[1]s,85,",
 	}
 	HeldExam = lang.Text{
 		EN: "%s: the points of these students are held, because their mark is missing, deferred or in doubt: %s\nGive each of them one mark in %[1]s.csv. For an absence, write \"absent\", and remove any remark about a deferral. A 0 next to a remark or to other columns may stand for an unmarked paper, so enter a real 0 in %[3]s, where you can also give any other points. That file takes precedence, so replace any ? there too:\n  id,assignment,points,penalty\n  %[4]s,%[1]s,85,",
-		ZH: "%s：這些學生沒有分數、緩考或者分數有疑問，成績待定：%s\n在%[1]s.csv裡給每人填一個分數；缺考的填「缺考」，並刪掉同一行裡有關緩考的備註。0分旁邊如果有備註或者別的列，可能只是還沒批改，所以確實得0分的要寫進%[3]s，其他分數也可以寫在那裡。那個檔案優先，所以那裡填過的問號也要改成分數：\n  id,assignment,points,penalty\n  %[4]s,%[1]s,85,",
+		ZH: "%s：這些學生因為缺少分數、緩考或者分數存疑，成績待定：%s\n在%[1]s.csv裡給每人填一個分數；缺考的填「缺考」，並刪掉同一行裡有關緩考的備註。0分旁邊如果有備註或者別的列，可能只是還沒批改，所以確實得0分的要寫進%[3]s，其他分數也可以寫在那裡。成績以那個檔案為準，所以其中的問號也要改成分數：\n  id,assignment,points,penalty\n  %[4]s,%[1]s,85,",
 	}
 	HeldWithoutFile = lang.Text{
-		EN: "These assignments have no file, and are held because their marks may be in a file that does not count: %s\nSave each of the following as CSV under its name in the timetable, such as exam.csv, or move it out of the folder:\n  %s",
-		ZH: "這些項目沒有成績檔案，而它們的分數可能就在某個沒有計入的檔案裡，所以成績待定：%s\n把下面的檔案存成CSV並按課表命名，例如exam.csv；與成績無關的，就移出這個目錄：\n  %s",
+		EN: "These assignments have no file, and are held because their marks may be in a file that does not count: %s\nIf one of the following has such marks, save it as CSV under that assignment's name, such as exam.csv. Move the others out of the folder:\n  %s",
+		ZH: "這些項目沒有成績檔案，而它們的分數可能就在某個沒有計入的檔案裡，所以成績待定：%s\n下面的檔案裡如果有這些項目的分數，就把它存成CSV並按項目命名，例如exam.csv；其餘的移出這個目錄：\n  %s",
 	}
 	PenaltyWithoutPoints = lang.Text{
 		EN: "%s: %s has a penalty but no points, and is held. Move the penalty in decisions.csv to the assignment that was handed in, or delete it.",
@@ -90,8 +90,8 @@ var (
 		ZH: `英文引號（"）的位置不對，或者沒有成對，需要刪掉。`,
 	}
 	HeadingsTwice = lang.Text{
-		EN: "This line has a second set of headings. First make one table, with a row for each student and all points in the same columns. Then delete the extra headings.",
-		ZH: "這一行有第二套表頭。先把所有學生排成一張表，每人一行，各列對齊，再刪掉多餘的表頭；只刪表頭會算錯分。",
+		EN: "This line has a second set of headings. If the headings take two rows, combine them into one. Otherwise, first make one table, with a row for each student and all points in the same columns. Then delete the extra headings.",
+		ZH: "這一行也是表頭。如果表頭佔了兩行，就合併成一行；否則先把所有學生排成一張表，每人一行，各列對齊，再刪掉多餘的表頭；只刪表頭會算錯分。",
 	}
 	AboveHeadings = lang.Text{
 		EN: "%.80q is above the headings. Move it below them, or delete it if it is not about a student.",
