@@ -138,7 +138,7 @@ func TestAFileThatIsLeftOutHoldsTheAssignmentsWithoutAFile(t *testing.T) {
 		rows, said := gradebookWith(t, files{"midterm.csv": "", name: cleanFiles["midterm.csv"]})
 		require.NotNil(t, rows, said)
 		assert.Equal(t, "held held held", grades(rows), name)
-		assert.Regexp(t, `Check: .*held.*: midterm\n.*move it out.*\n.*`+name, said)
+		assert.Regexp(t, `Check: .*held.*: midterm\n.*Move the others out.*\n.*`+name, said)
 		assert.NotContains(t, said, "counts as 0")
 
 		rows, _ = gradebookWith(t, files{name: cleanFiles["midterm.csv"]})
