@@ -72,7 +72,7 @@ func TestATitleMayGiveTheMaximum(t *testing.T) {
 		"Total marks: 80\n" + marks,
 		"Midterm (80 points)\n" + marks,
 		"期中考试（80分制）\n" + marks,
-		"期中考试（共五题，共80分）\n" + marks,
+		"期中考试（共五题，共80分）\n学号,成绩\n" + marks,
 		"学号,成绩\n" + marks + "注：满分为80分",
 	} {
 		rows, said := gradebookWith(t, files{"midterm.csv": sheet})
