@@ -3716,7 +3716,7 @@ func (m *RequestOp_RequestRange) SizeVT() (n int) {
 		l = m.RequestRange.SizeVT()
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	} else {
-		n += 3
+		n += 2
 	}
 	return n
 }
@@ -3730,7 +3730,7 @@ func (m *RequestOp_RequestPut) SizeVT() (n int) {
 		l = m.RequestPut.SizeVT()
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	} else {
-		n += 3
+		n += 2
 	}
 	return n
 }
@@ -3744,7 +3744,7 @@ func (m *RequestOp_RequestDeleteRange) SizeVT() (n int) {
 		l = m.RequestDeleteRange.SizeVT()
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	} else {
-		n += 3
+		n += 2
 	}
 	return n
 }
@@ -3758,7 +3758,7 @@ func (m *RequestOp_RequestTxn) SizeVT() (n int) {
 		l = m.RequestTxn.SizeVT()
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	} else {
-		n += 3
+		n += 2
 	}
 	return n
 }
@@ -3785,7 +3785,7 @@ func (m *ResponseOp_ResponseRange) SizeVT() (n int) {
 		l = m.ResponseRange.SizeVT()
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	} else {
-		n += 3
+		n += 2
 	}
 	return n
 }
@@ -3799,7 +3799,7 @@ func (m *ResponseOp_ResponsePut) SizeVT() (n int) {
 		l = m.ResponsePut.SizeVT()
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	} else {
-		n += 3
+		n += 2
 	}
 	return n
 }
@@ -3813,7 +3813,7 @@ func (m *ResponseOp_ResponseDeleteRange) SizeVT() (n int) {
 		l = m.ResponseDeleteRange.SizeVT()
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	} else {
-		n += 3
+		n += 2
 	}
 	return n
 }
@@ -3827,7 +3827,7 @@ func (m *ResponseOp_ResponseTxn) SizeVT() (n int) {
 		l = m.ResponseTxn.SizeVT()
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	} else {
-		n += 3
+		n += 2
 	}
 	return n
 }
@@ -4000,6 +4000,14 @@ func (m *RangeStreamResponse) SizeVT() (n int) {
 }
 
 func (m *RangeRequest) UnmarshalVT(dAtA []byte) error {
+	return m.unmarshalVTDepth(dAtA, protohelpers.DefaultRecursionLimit)
+}
+
+func (m *RangeRequest) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
+	dEpTh--
+	if dEpTh < 0 {
+		return protohelpers.ErrRecursionDepth
+	}
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -4331,6 +4339,14 @@ func (m *RangeRequest) UnmarshalVT(dAtA []byte) error {
 	return nil
 }
 func (m *RangeResponse) UnmarshalVT(dAtA []byte) error {
+	return m.unmarshalVTDepth(dAtA, protohelpers.DefaultRecursionLimit)
+}
+
+func (m *RangeResponse) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
+	dEpTh--
+	if dEpTh < 0 {
+		return protohelpers.ErrRecursionDepth
+	}
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -4491,6 +4507,14 @@ func (m *RangeResponse) UnmarshalVT(dAtA []byte) error {
 	return nil
 }
 func (m *PutRequest) UnmarshalVT(dAtA []byte) error {
+	return m.unmarshalVTDepth(dAtA, protohelpers.DefaultRecursionLimit)
+}
+
+func (m *PutRequest) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
+	dEpTh--
+	if dEpTh < 0 {
+		return protohelpers.ErrRecursionDepth
+	}
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -4689,6 +4713,14 @@ func (m *PutRequest) UnmarshalVT(dAtA []byte) error {
 	return nil
 }
 func (m *PutResponse) UnmarshalVT(dAtA []byte) error {
+	return m.unmarshalVTDepth(dAtA, protohelpers.DefaultRecursionLimit)
+}
+
+func (m *PutResponse) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
+	dEpTh--
+	if dEpTh < 0 {
+		return protohelpers.ErrRecursionDepth
+	}
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -4812,6 +4844,14 @@ func (m *PutResponse) UnmarshalVT(dAtA []byte) error {
 	return nil
 }
 func (m *DeleteRangeRequest) UnmarshalVT(dAtA []byte) error {
+	return m.unmarshalVTDepth(dAtA, protohelpers.DefaultRecursionLimit)
+}
+
+func (m *DeleteRangeRequest) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
+	dEpTh--
+	if dEpTh < 0 {
+		return protohelpers.ErrRecursionDepth
+	}
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -4951,6 +4991,14 @@ func (m *DeleteRangeRequest) UnmarshalVT(dAtA []byte) error {
 	return nil
 }
 func (m *DeleteRangeResponse) UnmarshalVT(dAtA []byte) error {
+	return m.unmarshalVTDepth(dAtA, protohelpers.DefaultRecursionLimit)
+}
+
+func (m *DeleteRangeResponse) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
+	dEpTh--
+	if dEpTh < 0 {
+		return protohelpers.ErrRecursionDepth
+	}
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -5091,6 +5139,14 @@ func (m *DeleteRangeResponse) UnmarshalVT(dAtA []byte) error {
 	return nil
 }
 func (m *RequestOp) UnmarshalVT(dAtA []byte) error {
+	return m.unmarshalVTDepth(dAtA, protohelpers.DefaultRecursionLimit)
+}
+
+func (m *RequestOp) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
+	dEpTh--
+	if dEpTh < 0 {
+		return protohelpers.ErrRecursionDepth
+	}
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -5149,12 +5205,12 @@ func (m *RequestOp) UnmarshalVT(dAtA []byte) error {
 				return io.ErrUnexpectedEOF
 			}
 			if oneof, ok := m.Request.(*RequestOp_RequestRange); ok {
-				if err := oneof.RequestRange.UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+				if err := oneof.RequestRange.unmarshalVTDepth(dAtA[iNdEx:postIndex], dEpTh); err != nil {
 					return err
 				}
 			} else {
 				v := &RangeRequest{}
-				if err := v.UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+				if err := v.unmarshalVTDepth(dAtA[iNdEx:postIndex], dEpTh); err != nil {
 					return err
 				}
 				m.Request = &RequestOp_RequestRange{RequestRange: v}
@@ -5190,12 +5246,12 @@ func (m *RequestOp) UnmarshalVT(dAtA []byte) error {
 				return io.ErrUnexpectedEOF
 			}
 			if oneof, ok := m.Request.(*RequestOp_RequestPut); ok {
-				if err := oneof.RequestPut.UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+				if err := oneof.RequestPut.unmarshalVTDepth(dAtA[iNdEx:postIndex], dEpTh); err != nil {
 					return err
 				}
 			} else {
 				v := &PutRequest{}
-				if err := v.UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+				if err := v.unmarshalVTDepth(dAtA[iNdEx:postIndex], dEpTh); err != nil {
 					return err
 				}
 				m.Request = &RequestOp_RequestPut{RequestPut: v}
@@ -5231,12 +5287,12 @@ func (m *RequestOp) UnmarshalVT(dAtA []byte) error {
 				return io.ErrUnexpectedEOF
 			}
 			if oneof, ok := m.Request.(*RequestOp_RequestDeleteRange); ok {
-				if err := oneof.RequestDeleteRange.UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+				if err := oneof.RequestDeleteRange.unmarshalVTDepth(dAtA[iNdEx:postIndex], dEpTh); err != nil {
 					return err
 				}
 			} else {
 				v := &DeleteRangeRequest{}
-				if err := v.UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+				if err := v.unmarshalVTDepth(dAtA[iNdEx:postIndex], dEpTh); err != nil {
 					return err
 				}
 				m.Request = &RequestOp_RequestDeleteRange{RequestDeleteRange: v}
@@ -5272,12 +5328,12 @@ func (m *RequestOp) UnmarshalVT(dAtA []byte) error {
 				return io.ErrUnexpectedEOF
 			}
 			if oneof, ok := m.Request.(*RequestOp_RequestTxn); ok {
-				if err := oneof.RequestTxn.UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+				if err := oneof.RequestTxn.unmarshalVTDepth(dAtA[iNdEx:postIndex], dEpTh); err != nil {
 					return err
 				}
 			} else {
 				v := &TxnRequest{}
-				if err := v.UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+				if err := v.unmarshalVTDepth(dAtA[iNdEx:postIndex], dEpTh); err != nil {
 					return err
 				}
 				m.Request = &RequestOp_RequestTxn{RequestTxn: v}
@@ -5306,6 +5362,14 @@ func (m *RequestOp) UnmarshalVT(dAtA []byte) error {
 	return nil
 }
 func (m *ResponseOp) UnmarshalVT(dAtA []byte) error {
+	return m.unmarshalVTDepth(dAtA, protohelpers.DefaultRecursionLimit)
+}
+
+func (m *ResponseOp) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
+	dEpTh--
+	if dEpTh < 0 {
+		return protohelpers.ErrRecursionDepth
+	}
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -5364,12 +5428,12 @@ func (m *ResponseOp) UnmarshalVT(dAtA []byte) error {
 				return io.ErrUnexpectedEOF
 			}
 			if oneof, ok := m.Response.(*ResponseOp_ResponseRange); ok {
-				if err := oneof.ResponseRange.UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+				if err := oneof.ResponseRange.unmarshalVTDepth(dAtA[iNdEx:postIndex], dEpTh); err != nil {
 					return err
 				}
 			} else {
 				v := &RangeResponse{}
-				if err := v.UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+				if err := v.unmarshalVTDepth(dAtA[iNdEx:postIndex], dEpTh); err != nil {
 					return err
 				}
 				m.Response = &ResponseOp_ResponseRange{ResponseRange: v}
@@ -5405,12 +5469,12 @@ func (m *ResponseOp) UnmarshalVT(dAtA []byte) error {
 				return io.ErrUnexpectedEOF
 			}
 			if oneof, ok := m.Response.(*ResponseOp_ResponsePut); ok {
-				if err := oneof.ResponsePut.UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+				if err := oneof.ResponsePut.unmarshalVTDepth(dAtA[iNdEx:postIndex], dEpTh); err != nil {
 					return err
 				}
 			} else {
 				v := &PutResponse{}
-				if err := v.UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+				if err := v.unmarshalVTDepth(dAtA[iNdEx:postIndex], dEpTh); err != nil {
 					return err
 				}
 				m.Response = &ResponseOp_ResponsePut{ResponsePut: v}
@@ -5446,12 +5510,12 @@ func (m *ResponseOp) UnmarshalVT(dAtA []byte) error {
 				return io.ErrUnexpectedEOF
 			}
 			if oneof, ok := m.Response.(*ResponseOp_ResponseDeleteRange); ok {
-				if err := oneof.ResponseDeleteRange.UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+				if err := oneof.ResponseDeleteRange.unmarshalVTDepth(dAtA[iNdEx:postIndex], dEpTh); err != nil {
 					return err
 				}
 			} else {
 				v := &DeleteRangeResponse{}
-				if err := v.UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+				if err := v.unmarshalVTDepth(dAtA[iNdEx:postIndex], dEpTh); err != nil {
 					return err
 				}
 				m.Response = &ResponseOp_ResponseDeleteRange{ResponseDeleteRange: v}
@@ -5487,12 +5551,12 @@ func (m *ResponseOp) UnmarshalVT(dAtA []byte) error {
 				return io.ErrUnexpectedEOF
 			}
 			if oneof, ok := m.Response.(*ResponseOp_ResponseTxn); ok {
-				if err := oneof.ResponseTxn.UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+				if err := oneof.ResponseTxn.unmarshalVTDepth(dAtA[iNdEx:postIndex], dEpTh); err != nil {
 					return err
 				}
 			} else {
 				v := &TxnResponse{}
-				if err := v.UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+				if err := v.unmarshalVTDepth(dAtA[iNdEx:postIndex], dEpTh); err != nil {
 					return err
 				}
 				m.Response = &ResponseOp_ResponseTxn{ResponseTxn: v}
@@ -5521,6 +5585,14 @@ func (m *ResponseOp) UnmarshalVT(dAtA []byte) error {
 	return nil
 }
 func (m *Compare) UnmarshalVT(dAtA []byte) error {
+	return m.unmarshalVTDepth(dAtA, protohelpers.DefaultRecursionLimit)
+}
+
+func (m *Compare) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
+	dEpTh--
+	if dEpTh < 0 {
+		return protohelpers.ErrRecursionDepth
+	}
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -5791,6 +5863,14 @@ func (m *Compare) UnmarshalVT(dAtA []byte) error {
 	return nil
 }
 func (m *TxnRequest) UnmarshalVT(dAtA []byte) error {
+	return m.unmarshalVTDepth(dAtA, protohelpers.DefaultRecursionLimit)
+}
+
+func (m *TxnRequest) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
+	dEpTh--
+	if dEpTh < 0 {
+		return protohelpers.ErrRecursionDepth
+	}
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -5849,7 +5929,7 @@ func (m *TxnRequest) UnmarshalVT(dAtA []byte) error {
 				return io.ErrUnexpectedEOF
 			}
 			m.Compare = append(m.Compare, &Compare{})
-			if err := m.Compare[len(m.Compare)-1].UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+			if err := m.Compare[len(m.Compare)-1].unmarshalVTDepth(dAtA[iNdEx:postIndex], dEpTh); err != nil {
 				return err
 			}
 			iNdEx = postIndex
@@ -5883,7 +5963,7 @@ func (m *TxnRequest) UnmarshalVT(dAtA []byte) error {
 				return io.ErrUnexpectedEOF
 			}
 			m.Success = append(m.Success, &RequestOp{})
-			if err := m.Success[len(m.Success)-1].UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+			if err := m.Success[len(m.Success)-1].unmarshalVTDepth(dAtA[iNdEx:postIndex], dEpTh); err != nil {
 				return err
 			}
 			iNdEx = postIndex
@@ -5917,7 +5997,7 @@ func (m *TxnRequest) UnmarshalVT(dAtA []byte) error {
 				return io.ErrUnexpectedEOF
 			}
 			m.Failure = append(m.Failure, &RequestOp{})
-			if err := m.Failure[len(m.Failure)-1].UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+			if err := m.Failure[len(m.Failure)-1].unmarshalVTDepth(dAtA[iNdEx:postIndex], dEpTh); err != nil {
 				return err
 			}
 			iNdEx = postIndex
@@ -5944,6 +6024,14 @@ func (m *TxnRequest) UnmarshalVT(dAtA []byte) error {
 	return nil
 }
 func (m *TxnResponse) UnmarshalVT(dAtA []byte) error {
+	return m.unmarshalVTDepth(dAtA, protohelpers.DefaultRecursionLimit)
+}
+
+func (m *TxnResponse) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
+	dEpTh--
+	if dEpTh < 0 {
+		return protohelpers.ErrRecursionDepth
+	}
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -6058,7 +6146,7 @@ func (m *TxnResponse) UnmarshalVT(dAtA []byte) error {
 				return io.ErrUnexpectedEOF
 			}
 			m.Responses = append(m.Responses, &ResponseOp{})
-			if err := m.Responses[len(m.Responses)-1].UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+			if err := m.Responses[len(m.Responses)-1].unmarshalVTDepth(dAtA[iNdEx:postIndex], dEpTh); err != nil {
 				return err
 			}
 			iNdEx = postIndex
@@ -6085,6 +6173,14 @@ func (m *TxnResponse) UnmarshalVT(dAtA []byte) error {
 	return nil
 }
 func (m *CompactionRequest) UnmarshalVT(dAtA []byte) error {
+	return m.unmarshalVTDepth(dAtA, protohelpers.DefaultRecursionLimit)
+}
+
+func (m *CompactionRequest) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
+	dEpTh--
+	if dEpTh < 0 {
+		return protohelpers.ErrRecursionDepth
+	}
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -6175,6 +6271,14 @@ func (m *CompactionRequest) UnmarshalVT(dAtA []byte) error {
 	return nil
 }
 func (m *CompactionResponse) UnmarshalVT(dAtA []byte) error {
+	return m.unmarshalVTDepth(dAtA, protohelpers.DefaultRecursionLimit)
+}
+
+func (m *CompactionResponse) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
+	dEpTh--
+	if dEpTh < 0 {
+		return protohelpers.ErrRecursionDepth
+	}
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -6262,6 +6366,14 @@ func (m *CompactionResponse) UnmarshalVT(dAtA []byte) error {
 	return nil
 }
 func (m *RangeStreamResponse) UnmarshalVT(dAtA []byte) error {
+	return m.unmarshalVTDepth(dAtA, protohelpers.DefaultRecursionLimit)
+}
+
+func (m *RangeStreamResponse) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
+	dEpTh--
+	if dEpTh < 0 {
+		return protohelpers.ErrRecursionDepth
+	}
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -6322,7 +6434,7 @@ func (m *RangeStreamResponse) UnmarshalVT(dAtA []byte) error {
 			if m.RangeResponse == nil {
 				m.RangeResponse = &RangeResponse{}
 			}
-			if err := m.RangeResponse.UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+			if err := m.RangeResponse.unmarshalVTDepth(dAtA[iNdEx:postIndex], dEpTh); err != nil {
 				return err
 			}
 			iNdEx = postIndex

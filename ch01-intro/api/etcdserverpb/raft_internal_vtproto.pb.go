@@ -1577,6 +1577,14 @@ func (m *InternalAuthenticateRequest) SizeVT() (n int) {
 }
 
 func (m *RequestHeader) UnmarshalVT(dAtA []byte) error {
+	return m.unmarshalVTDepth(dAtA, protohelpers.DefaultRecursionLimit)
+}
+
+func (m *RequestHeader) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
+	dEpTh--
+	if dEpTh < 0 {
+		return protohelpers.ErrRecursionDepth
+	}
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -1698,6 +1706,14 @@ func (m *RequestHeader) UnmarshalVT(dAtA []byte) error {
 	return nil
 }
 func (m *InternalRaftRequest) UnmarshalVT(dAtA []byte) error {
+	return m.unmarshalVTDepth(dAtA, protohelpers.DefaultRecursionLimit)
+}
+
+func (m *InternalRaftRequest) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
+	dEpTh--
+	if dEpTh < 0 {
+		return protohelpers.ErrRecursionDepth
+	}
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -2135,7 +2151,7 @@ func (m *InternalRaftRequest) UnmarshalVT(dAtA []byte) error {
 			if m.Header == nil {
 				m.Header = &RequestHeader{}
 			}
-			if err := m.Header.UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+			if err := m.Header.unmarshalVTDepth(dAtA[iNdEx:postIndex], dEpTh); err != nil {
 				return err
 			}
 			iNdEx = postIndex
@@ -2243,7 +2259,7 @@ func (m *InternalRaftRequest) UnmarshalVT(dAtA []byte) error {
 			if m.Authenticate == nil {
 				m.Authenticate = &InternalAuthenticateRequest{}
 			}
-			if err := m.Authenticate.UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+			if err := m.Authenticate.unmarshalVTDepth(dAtA[iNdEx:postIndex], dEpTh); err != nil {
 				return err
 			}
 			iNdEx = postIndex
@@ -2918,6 +2934,14 @@ func (m *InternalRaftRequest) UnmarshalVT(dAtA []byte) error {
 	return nil
 }
 func (m *EmptyResponse) UnmarshalVT(dAtA []byte) error {
+	return m.unmarshalVTDepth(dAtA, protohelpers.DefaultRecursionLimit)
+}
+
+func (m *EmptyResponse) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
+	dEpTh--
+	if dEpTh < 0 {
+		return protohelpers.ErrRecursionDepth
+	}
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -2969,6 +2993,14 @@ func (m *EmptyResponse) UnmarshalVT(dAtA []byte) error {
 	return nil
 }
 func (m *InternalAuthenticateRequest) UnmarshalVT(dAtA []byte) error {
+	return m.unmarshalVTDepth(dAtA, protohelpers.DefaultRecursionLimit)
+}
+
+func (m *InternalAuthenticateRequest) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
+	dEpTh--
+	if dEpTh < 0 {
+		return protohelpers.ErrRecursionDepth
+	}
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {

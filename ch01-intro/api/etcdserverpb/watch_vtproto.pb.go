@@ -1223,7 +1223,7 @@ func (m *WatchRequest_CreateRequest) SizeVT() (n int) {
 		l = m.CreateRequest.SizeVT()
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	} else {
-		n += 3
+		n += 2
 	}
 	return n
 }
@@ -1237,7 +1237,7 @@ func (m *WatchRequest_CancelRequest) SizeVT() (n int) {
 		l = m.CancelRequest.SizeVT()
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	} else {
-		n += 3
+		n += 2
 	}
 	return n
 }
@@ -1251,7 +1251,7 @@ func (m *WatchRequest_ProgressRequest) SizeVT() (n int) {
 		l = m.ProgressRequest.SizeVT()
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	} else {
-		n += 3
+		n += 2
 	}
 	return n
 }
@@ -1358,6 +1358,14 @@ func (m *WatchResponse) SizeVT() (n int) {
 }
 
 func (m *WatchRequest) UnmarshalVT(dAtA []byte) error {
+	return m.unmarshalVTDepth(dAtA, protohelpers.DefaultRecursionLimit)
+}
+
+func (m *WatchRequest) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
+	dEpTh--
+	if dEpTh < 0 {
+		return protohelpers.ErrRecursionDepth
+	}
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -1416,12 +1424,12 @@ func (m *WatchRequest) UnmarshalVT(dAtA []byte) error {
 				return io.ErrUnexpectedEOF
 			}
 			if oneof, ok := m.RequestUnion.(*WatchRequest_CreateRequest); ok {
-				if err := oneof.CreateRequest.UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+				if err := oneof.CreateRequest.unmarshalVTDepth(dAtA[iNdEx:postIndex], dEpTh); err != nil {
 					return err
 				}
 			} else {
 				v := &WatchCreateRequest{}
-				if err := v.UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+				if err := v.unmarshalVTDepth(dAtA[iNdEx:postIndex], dEpTh); err != nil {
 					return err
 				}
 				m.RequestUnion = &WatchRequest_CreateRequest{CreateRequest: v}
@@ -1457,12 +1465,12 @@ func (m *WatchRequest) UnmarshalVT(dAtA []byte) error {
 				return io.ErrUnexpectedEOF
 			}
 			if oneof, ok := m.RequestUnion.(*WatchRequest_CancelRequest); ok {
-				if err := oneof.CancelRequest.UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+				if err := oneof.CancelRequest.unmarshalVTDepth(dAtA[iNdEx:postIndex], dEpTh); err != nil {
 					return err
 				}
 			} else {
 				v := &WatchCancelRequest{}
-				if err := v.UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+				if err := v.unmarshalVTDepth(dAtA[iNdEx:postIndex], dEpTh); err != nil {
 					return err
 				}
 				m.RequestUnion = &WatchRequest_CancelRequest{CancelRequest: v}
@@ -1498,12 +1506,12 @@ func (m *WatchRequest) UnmarshalVT(dAtA []byte) error {
 				return io.ErrUnexpectedEOF
 			}
 			if oneof, ok := m.RequestUnion.(*WatchRequest_ProgressRequest); ok {
-				if err := oneof.ProgressRequest.UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+				if err := oneof.ProgressRequest.unmarshalVTDepth(dAtA[iNdEx:postIndex], dEpTh); err != nil {
 					return err
 				}
 			} else {
 				v := &WatchProgressRequest{}
-				if err := v.UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+				if err := v.unmarshalVTDepth(dAtA[iNdEx:postIndex], dEpTh); err != nil {
 					return err
 				}
 				m.RequestUnion = &WatchRequest_ProgressRequest{ProgressRequest: v}
@@ -1532,6 +1540,14 @@ func (m *WatchRequest) UnmarshalVT(dAtA []byte) error {
 	return nil
 }
 func (m *WatchCreateRequest) UnmarshalVT(dAtA []byte) error {
+	return m.unmarshalVTDepth(dAtA, protohelpers.DefaultRecursionLimit)
+}
+
+func (m *WatchCreateRequest) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
+	dEpTh--
+	if dEpTh < 0 {
+		return protohelpers.ErrRecursionDepth
+	}
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -1818,6 +1834,14 @@ func (m *WatchCreateRequest) UnmarshalVT(dAtA []byte) error {
 	return nil
 }
 func (m *WatchCancelRequest) UnmarshalVT(dAtA []byte) error {
+	return m.unmarshalVTDepth(dAtA, protohelpers.DefaultRecursionLimit)
+}
+
+func (m *WatchCancelRequest) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
+	dEpTh--
+	if dEpTh < 0 {
+		return protohelpers.ErrRecursionDepth
+	}
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -1888,6 +1912,14 @@ func (m *WatchCancelRequest) UnmarshalVT(dAtA []byte) error {
 	return nil
 }
 func (m *WatchProgressRequest) UnmarshalVT(dAtA []byte) error {
+	return m.unmarshalVTDepth(dAtA, protohelpers.DefaultRecursionLimit)
+}
+
+func (m *WatchProgressRequest) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
+	dEpTh--
+	if dEpTh < 0 {
+		return protohelpers.ErrRecursionDepth
+	}
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -1939,6 +1971,14 @@ func (m *WatchProgressRequest) UnmarshalVT(dAtA []byte) error {
 	return nil
 }
 func (m *WatchResponse) UnmarshalVT(dAtA []byte) error {
+	return m.unmarshalVTDepth(dAtA, protohelpers.DefaultRecursionLimit)
+}
+
+func (m *WatchResponse) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
+	dEpTh--
+	if dEpTh < 0 {
+		return protohelpers.ErrRecursionDepth
+	}
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {

@@ -981,6 +981,14 @@ func (m *DowngradeInfoSetRequest) SizeVT() (n int) {
 }
 
 func (m *RaftAttributes) UnmarshalVT(dAtA []byte) error {
+	return m.unmarshalVTDepth(dAtA, protohelpers.DefaultRecursionLimit)
+}
+
+func (m *RaftAttributes) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
+	dEpTh--
+	if dEpTh < 0 {
+		return protohelpers.ErrRecursionDepth
+	}
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -1084,6 +1092,14 @@ func (m *RaftAttributes) UnmarshalVT(dAtA []byte) error {
 	return nil
 }
 func (m *Attributes) UnmarshalVT(dAtA []byte) error {
+	return m.unmarshalVTDepth(dAtA, protohelpers.DefaultRecursionLimit)
+}
+
+func (m *Attributes) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
+	dEpTh--
+	if dEpTh < 0 {
+		return protohelpers.ErrRecursionDepth
+	}
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -1199,6 +1215,14 @@ func (m *Attributes) UnmarshalVT(dAtA []byte) error {
 	return nil
 }
 func (m *Member) UnmarshalVT(dAtA []byte) error {
+	return m.unmarshalVTDepth(dAtA, protohelpers.DefaultRecursionLimit)
+}
+
+func (m *Member) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
+	dEpTh--
+	if dEpTh < 0 {
+		return protohelpers.ErrRecursionDepth
+	}
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -1278,7 +1302,7 @@ func (m *Member) UnmarshalVT(dAtA []byte) error {
 			if m.RaftAttributes == nil {
 				m.RaftAttributes = &RaftAttributes{}
 			}
-			if err := m.RaftAttributes.UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+			if err := m.RaftAttributes.unmarshalVTDepth(dAtA[iNdEx:postIndex], dEpTh); err != nil {
 				return err
 			}
 			iNdEx = postIndex
@@ -1314,7 +1338,7 @@ func (m *Member) UnmarshalVT(dAtA []byte) error {
 			if m.MemberAttributes == nil {
 				m.MemberAttributes = &Attributes{}
 			}
-			if err := m.MemberAttributes.UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+			if err := m.MemberAttributes.unmarshalVTDepth(dAtA[iNdEx:postIndex], dEpTh); err != nil {
 				return err
 			}
 			iNdEx = postIndex
@@ -1341,6 +1365,14 @@ func (m *Member) UnmarshalVT(dAtA []byte) error {
 	return nil
 }
 func (m *ClusterVersionSetRequest) UnmarshalVT(dAtA []byte) error {
+	return m.unmarshalVTDepth(dAtA, protohelpers.DefaultRecursionLimit)
+}
+
+func (m *ClusterVersionSetRequest) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
+	dEpTh--
+	if dEpTh < 0 {
+		return protohelpers.ErrRecursionDepth
+	}
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -1424,6 +1456,14 @@ func (m *ClusterVersionSetRequest) UnmarshalVT(dAtA []byte) error {
 	return nil
 }
 func (m *ClusterMemberAttrSetRequest) UnmarshalVT(dAtA []byte) error {
+	return m.unmarshalVTDepth(dAtA, protohelpers.DefaultRecursionLimit)
+}
+
+func (m *ClusterMemberAttrSetRequest) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
+	dEpTh--
+	if dEpTh < 0 {
+		return protohelpers.ErrRecursionDepth
+	}
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -1503,7 +1543,7 @@ func (m *ClusterMemberAttrSetRequest) UnmarshalVT(dAtA []byte) error {
 			if m.MemberAttributes == nil {
 				m.MemberAttributes = &Attributes{}
 			}
-			if err := m.MemberAttributes.UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+			if err := m.MemberAttributes.unmarshalVTDepth(dAtA[iNdEx:postIndex], dEpTh); err != nil {
 				return err
 			}
 			iNdEx = postIndex
@@ -1530,6 +1570,14 @@ func (m *ClusterMemberAttrSetRequest) UnmarshalVT(dAtA []byte) error {
 	return nil
 }
 func (m *DowngradeInfoSetRequest) UnmarshalVT(dAtA []byte) error {
+	return m.unmarshalVTDepth(dAtA, protohelpers.DefaultRecursionLimit)
+}
+
+func (m *DowngradeInfoSetRequest) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
+	dEpTh--
+	if dEpTh < 0 {
+		return protohelpers.ErrRecursionDepth
+	}
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {

@@ -428,6 +428,14 @@ func (m *Event) SizeVT() (n int) {
 }
 
 func (m *KeyValue) UnmarshalVT(dAtA []byte) error {
+	return m.unmarshalVTDepth(dAtA, protohelpers.DefaultRecursionLimit)
+}
+
+func (m *KeyValue) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
+	dEpTh--
+	if dEpTh < 0 {
+		return protohelpers.ErrRecursionDepth
+	}
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -623,6 +631,14 @@ func (m *KeyValue) UnmarshalVT(dAtA []byte) error {
 	return nil
 }
 func (m *Event) UnmarshalVT(dAtA []byte) error {
+	return m.unmarshalVTDepth(dAtA, protohelpers.DefaultRecursionLimit)
+}
+
+func (m *Event) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
+	dEpTh--
+	if dEpTh < 0 {
+		return protohelpers.ErrRecursionDepth
+	}
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -702,7 +718,7 @@ func (m *Event) UnmarshalVT(dAtA []byte) error {
 			if m.Kv == nil {
 				m.Kv = &KeyValue{}
 			}
-			if err := m.Kv.UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+			if err := m.Kv.unmarshalVTDepth(dAtA[iNdEx:postIndex], dEpTh); err != nil {
 				return err
 			}
 			iNdEx = postIndex
@@ -738,7 +754,7 @@ func (m *Event) UnmarshalVT(dAtA []byte) error {
 			if m.PrevKv == nil {
 				m.PrevKv = &KeyValue{}
 			}
-			if err := m.PrevKv.UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+			if err := m.PrevKv.unmarshalVTDepth(dAtA[iNdEx:postIndex], dEpTh); err != nil {
 				return err
 			}
 			iNdEx = postIndex

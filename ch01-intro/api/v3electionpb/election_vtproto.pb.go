@@ -1424,6 +1424,14 @@ func (m *ProclaimResponse) SizeVT() (n int) {
 }
 
 func (m *CampaignRequest) UnmarshalVT(dAtA []byte) error {
+	return m.unmarshalVTDepth(dAtA, protohelpers.DefaultRecursionLimit)
+}
+
+func (m *CampaignRequest) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
+	dEpTh--
+	if dEpTh < 0 {
+		return protohelpers.ErrRecursionDepth
+	}
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -1562,6 +1570,14 @@ func (m *CampaignRequest) UnmarshalVT(dAtA []byte) error {
 	return nil
 }
 func (m *CampaignResponse) UnmarshalVT(dAtA []byte) error {
+	return m.unmarshalVTDepth(dAtA, protohelpers.DefaultRecursionLimit)
+}
+
+func (m *CampaignResponse) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
+	dEpTh--
+	if dEpTh < 0 {
+		return protohelpers.ErrRecursionDepth
+	}
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -1658,7 +1674,7 @@ func (m *CampaignResponse) UnmarshalVT(dAtA []byte) error {
 			if m.Leader == nil {
 				m.Leader = &LeaderKey{}
 			}
-			if err := m.Leader.UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+			if err := m.Leader.unmarshalVTDepth(dAtA[iNdEx:postIndex], dEpTh); err != nil {
 				return err
 			}
 			iNdEx = postIndex
@@ -1685,6 +1701,14 @@ func (m *CampaignResponse) UnmarshalVT(dAtA []byte) error {
 	return nil
 }
 func (m *LeaderKey) UnmarshalVT(dAtA []byte) error {
+	return m.unmarshalVTDepth(dAtA, protohelpers.DefaultRecursionLimit)
+}
+
+func (m *LeaderKey) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
+	dEpTh--
+	if dEpTh < 0 {
+		return protohelpers.ErrRecursionDepth
+	}
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -1842,6 +1866,14 @@ func (m *LeaderKey) UnmarshalVT(dAtA []byte) error {
 	return nil
 }
 func (m *LeaderRequest) UnmarshalVT(dAtA []byte) error {
+	return m.unmarshalVTDepth(dAtA, protohelpers.DefaultRecursionLimit)
+}
+
+func (m *LeaderRequest) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
+	dEpTh--
+	if dEpTh < 0 {
+		return protohelpers.ErrRecursionDepth
+	}
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -1927,6 +1959,14 @@ func (m *LeaderRequest) UnmarshalVT(dAtA []byte) error {
 	return nil
 }
 func (m *LeaderResponse) UnmarshalVT(dAtA []byte) error {
+	return m.unmarshalVTDepth(dAtA, protohelpers.DefaultRecursionLimit)
+}
+
+func (m *LeaderResponse) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
+	dEpTh--
+	if dEpTh < 0 {
+		return protohelpers.ErrRecursionDepth
+	}
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -2050,6 +2090,14 @@ func (m *LeaderResponse) UnmarshalVT(dAtA []byte) error {
 	return nil
 }
 func (m *ResignRequest) UnmarshalVT(dAtA []byte) error {
+	return m.unmarshalVTDepth(dAtA, protohelpers.DefaultRecursionLimit)
+}
+
+func (m *ResignRequest) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
+	dEpTh--
+	if dEpTh < 0 {
+		return protohelpers.ErrRecursionDepth
+	}
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -2110,7 +2158,7 @@ func (m *ResignRequest) UnmarshalVT(dAtA []byte) error {
 			if m.Leader == nil {
 				m.Leader = &LeaderKey{}
 			}
-			if err := m.Leader.UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+			if err := m.Leader.unmarshalVTDepth(dAtA[iNdEx:postIndex], dEpTh); err != nil {
 				return err
 			}
 			iNdEx = postIndex
@@ -2137,6 +2185,14 @@ func (m *ResignRequest) UnmarshalVT(dAtA []byte) error {
 	return nil
 }
 func (m *ResignResponse) UnmarshalVT(dAtA []byte) error {
+	return m.unmarshalVTDepth(dAtA, protohelpers.DefaultRecursionLimit)
+}
+
+func (m *ResignResponse) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
+	dEpTh--
+	if dEpTh < 0 {
+		return protohelpers.ErrRecursionDepth
+	}
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -2224,6 +2280,14 @@ func (m *ResignResponse) UnmarshalVT(dAtA []byte) error {
 	return nil
 }
 func (m *ProclaimRequest) UnmarshalVT(dAtA []byte) error {
+	return m.unmarshalVTDepth(dAtA, protohelpers.DefaultRecursionLimit)
+}
+
+func (m *ProclaimRequest) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
+	dEpTh--
+	if dEpTh < 0 {
+		return protohelpers.ErrRecursionDepth
+	}
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -2284,7 +2348,7 @@ func (m *ProclaimRequest) UnmarshalVT(dAtA []byte) error {
 			if m.Leader == nil {
 				m.Leader = &LeaderKey{}
 			}
-			if err := m.Leader.UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+			if err := m.Leader.unmarshalVTDepth(dAtA[iNdEx:postIndex], dEpTh); err != nil {
 				return err
 			}
 			iNdEx = postIndex
@@ -2345,6 +2409,14 @@ func (m *ProclaimRequest) UnmarshalVT(dAtA []byte) error {
 	return nil
 }
 func (m *ProclaimResponse) UnmarshalVT(dAtA []byte) error {
+	return m.unmarshalVTDepth(dAtA, protohelpers.DefaultRecursionLimit)
+}
+
+func (m *ProclaimResponse) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
+	dEpTh--
+	if dEpTh < 0 {
+		return protohelpers.ErrRecursionDepth
+	}
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {

@@ -1,6 +1,6 @@
 module insideetcd/final/test/interop/etcd33
 
-go 1.26.0
+go 1.27.0
 
 require github.com/coreos/etcd v3.3.8+incompatible
 
