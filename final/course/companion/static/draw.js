@@ -131,8 +131,10 @@ export function Tile(props) {
   return html`
     <g class=${look} ...${props.motion}>
       <rect class=${outline} ...${{ x, y, width, height, rx }} />
-      ${text &&
-      html`<text x=${center.x} y=${center.y + drop} class=${classes("mid", font)}>${text}</text>`}
+      ${
+        text &&
+        html`<text x=${center.x} y=${center.y + drop} class=${classes("mid", font)}>${text}</text>`
+      }
       ${props.children}
     </g>
   `;

@@ -46,13 +46,15 @@ export function Game(props) {
       ${problem && html`<p class="fault" role="alert">${problem}</p>`}
       ${loading && html`<${Loading} ...${loading} />`}
       ${phase === "ending" && html`<${Ending} ...${props} />`}
-      ${run &&
-      phase !== "ending" &&
-      html`
-        <${Stage} ...${picture} />
-        <${Key} ...${picture} />
-        <div class="desk"><${isPlaying ? Moves : Outcome} ...${props} /></div>
-      `}
+      ${
+        run &&
+        phase !== "ending" &&
+        html`
+          <${Stage} ...${picture} />
+          <${Key} ...${picture} />
+          <div class="desk"><${isPlaying ? Moves : Outcome} ...${props} /></div>
+        `
+      }
     </section>
     ${run && html`<${Notes} ...${props} />`} ${menu && html`<${Menu} ...${props} />`}
   `;
@@ -188,8 +190,10 @@ function Moves(props) {
   return html`
     <header>
       <p class=${obstacle || advice !== "help" ? "advice" : "quiet"} role="status">
-        ${obstacle ||
-        html`${say(advice, run.steps[run.breaks]?.sentence)} <b>${stalls.join(" ")}</b>`}
+        ${
+          obstacle ||
+          html`${say(advice, run.steps[run.breaks]?.sentence)} <b>${stalls.join(" ")}</b>`
+        }
       </p>
       <${Action} id="undo" obstacle=${!moves.length && say("noUndo")} action=${on.undo} on=${on}>
         ${say("undoLast")}
@@ -335,10 +339,12 @@ function Notes({ run, level, phase, moves, count, hints, bestOf, on }) {
     <section class="notes">
       <div class="row">
         <button id="again" onclick=${on.restart}>${say("reset")}</button>
-        ${isPlaying &&
-        html`<button id="hint" disabled=${!hintsLeft} onclick=${on.hint}>
-          ${say("askHint", hintsLeft)}
-        </button>`}
+        ${
+          isPlaying &&
+          html`<button id="hint" disabled=${!hintsLeft} onclick=${on.hint}>
+            ${say("askHint", hintsLeft)}
+          </button>`
+        }
         <a id="playground" class="push" href=${linkTo(top + "playground")}>${playground}</a>
       </div>
       <div class="tip" aria-live="polite">

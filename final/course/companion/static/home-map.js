@@ -255,12 +255,14 @@ function Clock({ ms, isPast, view, say }) {
 
   return html`
     <path class="ahead" d="M${x} ${client.bottom + 10}V${result.top - 10}" />
-    ${ms > 0 &&
-    !isPast &&
-    html`
-      <text x=${x + 16} y=${y} class="title" data-clock>${ms.toFixed(2)} ms</text>
-      <text x=${x + 16} y=${y + 20} class="soft">${say("elapsed")}</text>
-    `}
+    ${
+      ms > 0 &&
+      !isPast &&
+      html`
+        <text x=${x + 16} y=${y} class="title" data-clock>${ms.toFixed(2)} ms</text>
+        <text x=${x + 16} y=${y + 20} class="soft">${say("elapsed")}</text>
+      `
+    }
   `;
 }
 
@@ -324,13 +326,15 @@ function Server({ box, write, isPast, read, reached, view, say }) {
 
   return html`
     <${Rect} box=${box} class="thing" rx="8" />
-    ${isThere &&
-    html`
-      <${Entry} text=${read ? "get" : write.value} ...${request} ...${motion} />
-      <text x=${box.right - 14} y=${box.y + 5} class="end soft">
-        ${say(isAnswered ? "answered" : "waits")}
-      </text>
-    `}
+    ${
+      isThere &&
+      html`
+        <${Entry} text=${read ? "get" : write.value} ...${request} ...${motion} />
+        <text x=${box.right - 14} y=${box.y + 5} class="end soft">
+          ${say(isAnswered ? "answered" : "waits")}
+        </text>
+      `
+    }
   `;
 }
 
@@ -354,8 +358,9 @@ function Log({ box, write, reached, view }) {
   return html`
     <${Earlier} ...${{ box, write, view }} />
     <${Entry} text="" look="memory unused" ...${place} />
-    ${reached("log") &&
-    html`<${Entry} text=${write.value} look=${look} ...${place} ...${motion} />`}
+    ${
+      reached("log") && html`<${Entry} text=${write.value} look=${look} ...${place} ...${motion} />`
+    }
   `;
 }
 
@@ -404,10 +409,12 @@ function Store({ box, write, reached, view }) {
       ${fit(write.key, box.width - width - 40)}
     </text>
     ${reached("store") && html`<${Entry} look="committed" ...${value} ...${motion} />`}
-    ${showsRevision &&
-    html`<text x=${value.x} y=${box.bottom + 22} class="mid faint"
-      >revision ${write.revision}</text
-    >`}
+    ${
+      showsRevision &&
+      html`<text x=${value.x} y=${box.bottom + 22} class="mid faint"
+        >revision ${write.revision}</text
+      >`
+    }
   `;
 }
 

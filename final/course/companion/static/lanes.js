@@ -102,9 +102,11 @@ function LaneLabel({ label, x, end, bottom }) {
   const left = x(label.at);
   const text = fit(label.text, end - left - 10);
   return html`
-    ${label.pin
-      ? html`<path class="pin" d="M${x(label.pin)} 20V${bottom}" />`
-      : html`<path class="grid" d="M${left} 3v18" />`}
+    ${
+      label.pin
+        ? html`<path class="pin" d="M${x(label.pin)} 20V${bottom}" />`
+        : html`<path class="grid" d="M${left} 3v18" />`
+    }
     <text x=${left + 9} y="15" class=${label.strong ? "strong" : "faint"}>${text}</text>
   `;
 }

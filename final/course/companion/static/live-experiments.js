@@ -159,12 +159,14 @@ export function Guide({ state, change, onAct }) {
       <p aria-live="polite">
         ${say(subject ? text : "notReady", subject)}${" "} ${!step && html`<${Walk} id=${walk} />`}
       </p>
-      ${step &&
-      html`
-        <button class="primary" disabled=${isBusy} onclick=${perform}>
-          ${[action, command].filter(Boolean).join(" → ")}
-        </button>
-      `}
+      ${
+        step &&
+        html`
+          <button class="primary" disabled=${isBusy} onclick=${perform}>
+            ${[action, command].filter(Boolean).join(" → ")}
+          </button>
+        `
+      }
       <button onclick=${close}>${say("close")}</button>
     </div>
   `;

@@ -51,15 +51,17 @@ export function Keys({ view, isPast, chosen, made, onChoose }) {
   return html`
     <figure class="keyspace">
       <h2>${say("keys")} ${keyspace && html`<${Source} member=${member} />`}</h2>
-      ${keyspace
-        ? html`
-            <${Sized} class="room">${draw}<//>
-            <figcaption>
-              <p><${Explanation} ...${{ keyspace, chosen, isChosen }} /></p>
-              <${Walk} id="6.2.1c" />
-            </figcaption>
-          `
-        : html`<p class="empty">${whyEmpty(view, isPast)}</p>`}
+      ${
+        keyspace
+          ? html`
+              <${Sized} class="room">${draw}<//>
+              <figcaption>
+                <p><${Explanation} ...${{ keyspace, chosen, isChosen }} /></p>
+                <${Walk} id="6.2.1c" />
+              </figcaption>
+            `
+          : html`<p class="empty">${whyEmpty(view, isPast)}</p>`
+      }
     </figure>
   `;
 }

@@ -58,12 +58,14 @@ export function RequestPath({ timeline, hop, sending, onHop, onStep }) {
   return html`
     <figure class="followed">
       <h2>${title} <code>${timeline?.typed}</code>${untraced}</h2>
-      ${timeline
-        ? html`
-            <${Sized} class="room" style=${style}>${draw}<//>
-            <${Caption} hop=${timeline.hops[hop]} onStep=${onStep} />
-          `
-        : html`<p class="empty">${say(sending ? "sending" : "noPath")}</p>`}
+      ${
+        timeline
+          ? html`
+              <${Sized} class="room" style=${style}>${draw}<//>
+              <${Caption} hop=${timeline.hops[hop]} onStep=${onStep} />
+            `
+          : html`<p class="empty">${say(sending ? "sending" : "noPath")}</p>`
+      }
     </figure>
   `;
 }
@@ -131,8 +133,10 @@ function Waterfall({ timeline, hop: chosen, width, height, onHop }) {
       <${Axis} grid=${grid} />
       ${timeline.rows.map((_, row) => html`<${RowName} ...${{ row, timeline, grid }} />`)}
       ${timeline.links.map(drawLink)}
-      ${grid.hasNotes &&
-      timeline.rows.map((_, row) => html`<${RowNote} ...${{ row, timeline, grid }} />`)}
+      ${
+        grid.hasNotes &&
+        timeline.rows.map((_, row) => html`<${RowNote} ...${{ row, timeline, grid }} />`)
+      }
       ${grid.hasNotes && html`<${AppendNote} timeline=${timeline} points=${points} />`}
       <circle class="marked" cx=${points[chosen].x} cy=${points[chosen].y} r="10" />
       ${timeline.hops.map(drawHop)}
@@ -163,13 +167,15 @@ function RowName({ row, timeline, grid }) {
     ${beginsMember && html`<text y=${y} class="strong">${layer ? member : say("client")}</text>`}
     ${beginsMember && row > 0 && html`<path class="grid" d=${rule} />`}
     <text x="34" y=${y} class="soft">${layer}</text>
-    ${walk &&
-    html`
-      <a href=${walk.href}>
-        <title>${walk.title}</title>
-        <text x="86" y=${y} class="axis">§${walk.id}</text>
-      </a>
-    `}
+    ${
+      walk &&
+      html`
+        <a href=${walk.href}>
+          <title>${walk.title}</title>
+          <text x="86" y=${y} class="axis">§${walk.id}</text>
+        </a>
+      `
+    }
   `;
 }
 

@@ -215,11 +215,13 @@ function Live() {
       ${isSite && html`<p class="quiet">${say("recorded")}</p>`}
       ${isBook && html`<p id="book">${say("book")}</p>`}
       ${view?.program && html`<p>${view.program}</p>`}
-      ${!isSite &&
-      !isBook &&
-      traceID &&
-      !experiment &&
-      html`<button onclick=${() => showExperiments(change)}>${say("experiments")}</button>`}
+      ${
+        !isSite &&
+        !isBook &&
+        traceID &&
+        !experiment &&
+        html`<button onclick=${() => showExperiments(change)}>${say("experiments")}</button>`
+      }
       ${canRecord && view && html`<${RecordButton} view=${view} change=${change} />`}
       ${problem && html`<p class="fault" role="alert">${problem}</p>`}
     </header>
@@ -283,9 +285,11 @@ function Cluster({ state, change, onAct }) {
     />
     <div class="lower">
       ${!isSite && html`<${Console} state=${state} change=${change} />`}
-      ${!isBook && (state.traceID || state.experiment)
-        ? path
-        : html`<${Experiments} view=${view} change=${change} />`}
+      ${
+        !isBook && (state.traceID || state.experiment)
+          ? path
+          : html`<${Experiments} view=${view} change=${change} />`
+      }
       ${!isBook && keys}
     </div>
     <${Strip}

@@ -69,9 +69,11 @@ export function Logs(props) {
       ${marked?.index >= grid.first && html`<${MarkedColumn} ...${{ marked, rows, grid }} />`}
       ${rows.map((row, i) => html`<${LogEnd} row=${row} y=${grid.rowY(i)} grid=${grid} />`)}
       <text x="-14" y="16" class="end faint">${corner}</text>
-      ${termsOf
-        ? html`<${TickTerms} entries=${termsOf} grid=${grid} />`
-        : html`<${FirstTickIndex} grid=${grid} />`}
+      ${
+        termsOf
+          ? html`<${TickTerms} entries=${termsOf} grid=${grid} />`
+          : html`<${FirstTickIndex} grid=${grid} />`
+      }
       <${BoxIndexes} grid=${grid} markedIndex=${marked?.index} />
       ${rows.map((row, i) => html`<${Log} y=${grid.rowY(i)} ...${{ row, grid }} />`)}
     </g>
@@ -285,9 +287,11 @@ function Entry({ entry, grid }) {
     <g class=${look}>
       ${box}
       ${!isAlone && html`<text x=${x + 6} y=${isStacked ? -2 : 5} class="strong">${term}</text>`}
-      ${isStacked || isAlone
-        ? html`<text x=${x + 5} y=${isAlone ? 5 : 10}>${fit(text, width - 2)}</text>`
-        : html`<text x=${x + width - 6} y="5" class="end mono">${besideTerm}</text>`}
+      ${
+        isStacked || isAlone
+          ? html`<text x=${x + 5} y=${isAlone ? 5 : 10}>${fit(text, width - 2)}</text>`
+          : html`<text x=${x + width - 6} y="5" class="end mono">${besideTerm}</text>`
+      }
       ${text && html`<title>${text}</title>`}
     </g>
   `;

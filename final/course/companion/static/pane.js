@@ -64,19 +64,21 @@ export function Pane(props) {
       <${Words} ...${props} />
       <${Choices} ...${props} />
     </header>
-    ${run.drawing
-      ? html`
-          <${Frame} ...${props} />
-          <${Transport} ...${props} />
-        `
-      : html`
-          ${canAct && html`<${Actions} ...${props} />`}
-          <${Raft.Stage} ...${props} />
-          ${canAct && html`<${Gestures} ...${props} />`}
-          <${Raft.Key} ...${props} />
-          <${Transport} ...${props} />
-          <${Raft.Strip} ...${props} />
-        `}
+    ${
+      run.drawing
+        ? html`
+            <${Frame} ...${props} />
+            <${Transport} ...${props} />
+          `
+        : html`
+            ${canAct && html`<${Actions} ...${props} />`}
+            <${Raft.Stage} ...${props} />
+            ${canAct && html`<${Gestures} ...${props} />`}
+            <${Raft.Key} ...${props} />
+            <${Transport} ...${props} />
+            <${Raft.Strip} ...${props} />
+          `
+    }
     ${menu && html`<${Menu} ...${props} />`}
   `;
 }
@@ -110,9 +112,11 @@ function Words(props) {
   return html`
     <div class="words">
       <h2 id="sentence" class=${look} aria-live=${isPassing ? "off" : "polite"}>${sentence}</h2>
-      ${problem
-        ? html`<p role="alert" class="fault">${problem}</p>`
-        : html`<p class="spare" tabindex="0">${background}</p>`}
+      ${
+        problem
+          ? html`<p role="alert" class="fault">${problem}</p>`
+          : html`<p class="spare" tabindex="0">${background}</p>`
+      }
     </div>
   `;
 }
@@ -123,12 +127,14 @@ function Choices(props) {
     <div class="choices">
       ${presenting && html`<span id="slide" class="quiet">${slide}</span>`}
       ${!run.drawing && html`<${Raft.Choices} ...${props} />`}
-      ${(without || planted) &&
-      html`
-        <button id="planted" class=${planted ? "primary" : "broad"} onclick=${on.without}>
-          ${say(planted ? "with" : "without")}
-        </button>
-      `}
+      ${
+        (without || planted) &&
+        html`
+          <button id="planted" class=${planted ? "primary" : "broad"} onclick=${on.without}>
+            ${say(planted ? "with" : "without")}
+          </button>
+        `
+      }
       <button
         id="present"
         class="round bare broad"
@@ -139,18 +145,20 @@ function Choices(props) {
       >
         <${Icon} d=${icons.present} />
       </button>
-      ${!isPlayground &&
-      html`
-        <button
-          id="fold"
-          class="round bare"
-          aria-label=${say("showPicture")}
-          aria-expanded=${!folded}
-          onclick=${on.fold}
-        >
-          <${Icon} d=${folded ? icons.unfold : icons.fold} />
-        </button>
-      `}
+      ${
+        !isPlayground &&
+        html`
+          <button
+            id="fold"
+            class="round bare"
+            aria-label=${say("showPicture")}
+            aria-expanded=${!folded}
+            onclick=${on.fold}
+          >
+            <${Icon} d=${folded ? icons.unfold : icons.fold} />
+          </button>
+        `
+      }
     </div>
   `;
 }
@@ -217,9 +225,11 @@ function Transport(props) {
         value=${skipped + step}
         oninput=${event => on.slideTo(Number(event.target.value))}
       />
-      ${run.drawing
-        ? html`<span class="quiet broad">${say("recorded")}</span>`
-        : html`<${Raft.Events} ...${props} />`}
+      ${
+        run.drawing
+          ? html`<span class="quiet broad">${say("recorded")}</span>`
+          : html`<${Raft.Events} ...${props} />`
+      }
     </div>
   `;
 }

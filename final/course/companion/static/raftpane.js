@@ -101,13 +101,15 @@ export function Choices({ run, place, demos, planted, isPlayground, say, on }) {
     <details class="menu">
       <summary class="button">${say("settings")}</summary>
       <div>
-        ${!place.demo && [
-          html`<p class="quiet">${say("startsOver")}</p>`,
-          select("nodes", place.nodes || "5", counts),
-          select("engine", place.engine || "paper", engines),
-          checkbox("prevote"),
-          checkbox("checkquorum"),
-        ]}
+        ${
+          !place.demo && [
+            html`<p class="quiet">${say("startsOver")}</p>`,
+            select("nodes", place.nodes || "5", counts),
+            select("engine", place.engine || "paper", engines),
+            checkbox("prevote"),
+            checkbox("checkquorum"),
+          ]
+        }
         <label
           ><input type="checkbox" id="internals" defaultChecked=${run.fixed} />${say(
             "internals",
@@ -146,10 +148,12 @@ export function Key(props) {
   return html`
     <div class=${classes("key", !isPlayground && "broad")}>
       ${isPlayground && html`<span>${say("termKey")}</span>`}
-      ${hasTimers &&
-      html`<${Sample} part="timer" text=${say("timer")}
-        ><path class="timer" d="M9 1a6 6 0 1 1-6 6"
-      /><//>`}
+      ${
+        hasTimers &&
+        html`<${Sample} part="timer" text=${say("timer")}
+          ><path class="timer" d="M9 1a6 6 0 1 1-6 6"
+        /><//>`
+      }
       <${Sample} part="heart" text=${say("heartbeat")}>
         <g class="t0" transform="translate(11 7)"><${Heart} /></g>
       <//>

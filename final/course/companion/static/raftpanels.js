@@ -191,8 +191,10 @@ export function Leases({ run, step, width, height, say }) {
   const signed = tick => (tick > 0 ? `+${tick}` : tick);
   const drawTick = tick => html`
     <path class="grid" d="M${x(tick)} 8V${axisY}" />
-    ${tick % 5 === 0 &&
-    html`<text x=${x(tick)} y=${axisY + 14} class="mid axis">${signed(tick)}</text>`}
+    ${
+      tick % 5 === 0 &&
+      html`<text x=${x(tick)} y=${axisY + 14} class="mid axis">${signed(tick)}</text>`
+    }
   `;
   return html`
     <text y=${axisY + 14} class="axis">tick</text>

@@ -73,9 +73,11 @@ export function Actions({ run, step, place, playing, say, on }) {
       ${button("write", say("propose", write), target && `propose ${target} ${write}`, "primary")}
       ${button("crash", naming("crashNode", target), target && `crash ${target}`, "harm")}
       ${button("restart", naming("restartNode", crashed), crashed && `restart ${crashed}`)}
-      ${run.steps[step].cuts
-        ? button("wall", say("noWall"), "heal")
-        : button("wall", say("wall"), partition, "harm")}
+      ${
+        run.steps[step].cuts
+          ? button("wall", say("noWall"), "heal")
+          : button("wall", say("wall"), partition, "harm")
+      }
       <button id="undo" disabled=${!place.do} onclick=${on.undo}>${say("undoLast")}</button>
       <button id="reset" onclick=${on.reset}>${say("reset")}</button>
       <span class="quiet">${say(playing ? "gestures" : "paused")}</span>

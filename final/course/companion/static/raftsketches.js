@@ -37,11 +37,13 @@ export function Machines({ name, width, height, say }) {
       <${Disc} look="follower t0" r=${r} text="x=${value}" font="headline" drop=${6} />
       ${i > 0 && html`<path class="drawn" d="M${-r} 0H${r - pitch}" />`}
       ${hasCut && i === values.length - 1 && html`<${Cross} x=${-pitch / 2} y=${0} r=${10} />`}
-      ${writes[i] &&
-      html`
-        <text y=${-r - 54} class="mid strong large">${writes[i]}</text>
-        <${Arrow} points=${arrow} />
-      `}
+      ${
+        writes[i] &&
+        html`
+          <text y=${-r - 54} class="mid strong large">${writes[i]}</text>
+          <${Arrow} points=${arrow} />
+        `
+      }
     </g>
   `;
   return html`
@@ -192,11 +194,13 @@ export function Members({ name, width, height, say }) {
   return html`
     <text y="17" class="soft sketch">${say("sketch")}</text>
     ${isForced ? drawCluster(2, 1) : drawCluster(0, 3)} ${isSplit && drawCluster(0, 2)}
-    ${isSplit &&
-    html`
-      <path class="broken" d="M${2 * pitch} ${4 * unit}V${18 * unit}" />
-      <${Cross} x=${2 * pitch} y=${9 * unit} r=${9} />
-    `}
+    ${
+      isSplit &&
+      html`
+        <path class="broken" d="M${2 * pitch} ${4 * unit}V${18 * unit}" />
+        <${Cross} x=${2 * pitch} y=${9 * unit} r=${9} />
+      `
+    }
     ${disks.map(drawMember)} ${copy && drawCopy()}
   `;
 }
@@ -240,11 +244,13 @@ function Member({ incident, disk, i, pitch, unit }) {
     />
     ${isDown && html`<${Cross} x=${0.74 * r} y=${y - 0.74 * r} r=${8} />`}
     ${isWrong && html`<${Cross} x=${width / 2 - 2} y=${12.4 * unit} r=${6} />`}
-    ${caller &&
-    html`
-      <text y=${3.6 * unit} class="mid ${font}">${caller}</text>
-      <${Arrow} points=${vertical(0, 4.1 * unit, y - r - 6)} />
-    `}
+    ${
+      caller &&
+      html`
+        <text y=${3.6 * unit} class="mid ${font}">${caller}</text>
+        <${Arrow} points=${vertical(0, 4.1 * unit, y - r - 6)} />
+      `
+    }
     ${i === incident.rejects && html`<${Cross} x=${0} y=${5 * unit} r=${8} />`}
   `;
 }
@@ -425,10 +431,12 @@ export function Paxos({ run, step, cue, mark, name, width, height, say }) {
   `;
 
   return html`
-    ${sideWidth < width && [
-      drawSide(0, "Raft", "thisRun", real, name + "Raft"),
-      html`<path class="grid" d="M${width / 2} 0V${height}" />`,
-    ]}
+    ${
+      sideWidth < width && [
+        drawSide(0, "Raft", "thisRun", real, name + "Raft"),
+        html`<path class="grid" d="M${width / 2} 0V${height}" />`,
+      ]
+    }
     ${drawSide(
       width - sideWidth,
       "Multi-Paxos",

@@ -437,8 +437,10 @@ function LogsAndStates(props) {
   return html`
     <g class="all-logs">
       <${Logs} ...${logs} ...${{ rows, marked, height }} corner=${say("index")} />
-      ${stateWidth > 0 &&
-      html`<text x=${width - stateWidth / 2} y="16" class="mid faint">${say("state")}</text>`}
+      ${
+        stateWidth > 0 &&
+        html`<text x=${width - stateWidth / 2} y="16" class="mid faint">${say("state")}</text>`
+      }
       ${rows.map(drawRow)} ${readIndex && drawReadIndex()}
     </g>
   `;

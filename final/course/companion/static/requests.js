@@ -161,12 +161,14 @@ export function Exchange({ state, view, to, from = to }) {
   return html`
     <g ...${thing(`exchange ${view.step}`, { fleeting: true })}>
       ${state.request && html`<${Request} box=${request} ...${{ to, view }} />`}
-      ${state.result &&
-      html`<${Response}
-        result=${state.result}
-        room=${view.width - request.width}
-        ...${{ from, view }}
-      />`}
+      ${
+        state.result &&
+        html`<${Response}
+          result=${state.result}
+          room=${view.width - request.width}
+          ...${{ from, view }}
+        />`
+      }
     </g>
   `;
 }
@@ -181,11 +183,13 @@ function Request({ box, to, view }) {
 
   return html`
     <g ...${motion}
-      ><${Box} ...${box} x=${box.width / 2 + 1} glow=${view.glow("request")} /> ${hasArrow &&
-      html`
-        <text x=${box.width + 12} y="23" class="faint">${view.say("request")}</text>
-        <${Arrow} points=${routeTo(to, 10, -7)} />
-      `}</g
+      ><${Box} ...${box} x=${box.width / 2 + 1} glow=${view.glow("request")} /> ${
+        hasArrow &&
+        html`
+          <text x=${box.width + 12} y="23" class="faint">${view.say("request")}</text>
+          <${Arrow} points=${routeTo(to, 10, -7)} />
+        `
+      }</g
     >
   `;
 }
@@ -205,13 +209,15 @@ function Response({ result, room, from, view }) {
   const motion = thing(`response ${step}`, { from: [from], turn: turns.response, concludes: true });
 
   return html`
-    ${view.wide &&
-    html`
-      <g ...${thing(`way back ${step}`, { grows: "right", turn: turns.response })}>
-        <${Arrow} points=${points} reply />
-        <text x=${width - box.width - 12} y="23" class="end faint">${view.say("response")}</text>
-      </g>
-    `}
+    ${
+      view.wide &&
+      html`
+        <g ...${thing(`way back ${step}`, { grows: "right", turn: turns.response })}>
+          <${Arrow} points=${points} reply />
+          <text x=${width - box.width - 12} y="23" class="end faint">${view.say("response")}</text>
+        </g>
+      `
+    }
     <${Box} ...${box} x=${width - box.width / 2 - 1} glow=${view.glow("result")} motion=${motion} />
   `;
 }

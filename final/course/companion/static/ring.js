@@ -335,12 +335,14 @@ function Message({ message, arrow, onPress }) {
         <circle r="14" class="reach" />
         <path class="message" d="M${-tail} 0H-8" />
         ${head}
-        ${load &&
-        html`
-          <g transform="translate(${-load.behind} ${load.outward}) rotate(${-angle})">
-            <${Load} text=${message.load} look=${message.look} halfWidth=${load.halfWidth} />
-          </g>
-        `}
+        ${
+          load &&
+          html`
+            <g transform="translate(${-load.behind} ${load.outward}) rotate(${-angle})">
+              <${Load} text=${message.load} look=${message.look} halfWidth=${load.halfWidth} />
+            </g>
+          `
+        }
       </g>
     </g>
   `;

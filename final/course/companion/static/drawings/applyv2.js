@@ -33,13 +33,15 @@ export function Drawing(props) {
     <${Log} boxes=${view.boxes} ...${{ current, view }} />
     <${Node} node=${view.root} ...${{ past, view }} />
     <${Clock} ...${{ past, view }} />
-    ${view.wide &&
-    html`<${Store}
-      x=${view.right - 50}
-      y=${view.y(0.42)}
-      revision=${state.revision}
-      view=${view}
-    />`}
+    ${
+      view.wide &&
+      html`<${Store}
+        x=${view.right - 50}
+        y=${view.y(0.42)}
+        revision=${state.revision}
+        view=${view}
+      />`
+    }
   `;
 }
 
@@ -136,18 +138,20 @@ function Clock({ past, view }) {
     />
     <path class="commit" d="M${view.right} ${y - 9}v18" />
     <${Label} ...${end} glow=${view.glow("expiry")} />
-    ${view.wide &&
-    now &&
-    html`
-      <g ...${moves(`time ${now}`)}>
-        <${Label}
-          x=${nowX}
-          y=${y - 22}
-          text=${view.say("clock", timeOf(now))}
-          look="strong"
-          glow=${view.glow("now")}
-        />
-      </g>
-    `}
+    ${
+      view.wide &&
+      now &&
+      html`
+        <g ...${moves(`time ${now}`)}>
+          <${Label}
+            x=${nowX}
+            y=${y - 22}
+            text=${view.say("clock", timeOf(now))}
+            look="strong"
+            glow=${view.glow("now")}
+          />
+        </g>
+      `
+    }
   `;
 }

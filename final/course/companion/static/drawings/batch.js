@@ -203,13 +203,15 @@ function Record({ row, rev, text, look = looks[row], state, view, say }) {
       <rect ...${box} />
       ${showsRev && html`<text x="9" y="5" class="axis">${rev}.0</text>`}
       <text x=${textX} y="5" class=${textLook}>${text || say("remove")}</text>
-      ${hasComeBack &&
-      html`
-        <g>
-          <rect class="broken" ...${box} />
-          ${isLarge && html`<${Cross} x=${width - 13} y=${0} />`}
-        </g>
-      `}
+      ${
+        hasComeBack &&
+        html`
+          <g>
+            <rect class="broken" ...${box} />
+            ${isLarge && html`<${Cross} x=${width - 13} y=${0} />`}
+          </g>
+        `
+      }
     </g>
   `;
 }

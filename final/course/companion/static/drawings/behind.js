@@ -125,11 +125,15 @@ function Follower({ state: { first, follower, leader, installed }, view }) {
   const motionOf = index => ({ from: `m1 ${index}`, turn: 1 });
   return html`
     ${caption}
-    ${last < leader &&
-    html`<${Box} ...${view.span(follower + 1, leader, y)} text="" look="memory t0" />`}
-    ${follower < first
-      ? html`<${Box} ...${all} text=${String(follower)} look="disk t0" />`
-      : html`<${Entries} member="m3" first=${1} last=${last} ...${{ y, motionOf, view }} />`}
+    ${
+      last < leader &&
+      html`<${Box} ...${view.span(follower + 1, leader, y)} text="" look="memory t0" />`
+    }
+    ${
+      follower < first
+        ? html`<${Box} ...${all} text=${String(follower)} look="disk t0" />`
+        : html`<${Entries} member="m3" first=${1} last=${last} ...${{ y, motionOf, view }} />`
+    }
   `;
 }
 

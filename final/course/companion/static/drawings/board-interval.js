@@ -71,11 +71,13 @@ function Read({ name, state, y, view, mark, say }) {
       <text x=${left} y=${y - 17} class="strong clear"
         >${name} → ${say("finds", found.length)}</text
       >
-      ${state.end &&
-      html`
-        <text x=${left} y=${y + 26} class="soft clear">key = ${state.key}</text>
-        <text x=${right} y=${y + 26} class="end soft clear">range_end = ${state.end}</text>
-      `}
+      ${
+        state.end &&
+        html`
+          <text x=${left} y=${y + 26} class="soft clear">key = ${state.key}</text>
+          <text x=${right} y=${y + 26} class="end soft clear">range_end = ${state.end}</text>
+        `
+      }
     </g>
   `;
 }

@@ -131,10 +131,12 @@ function Values({ store, past, arrival, i, grid, view }) {
         motion=${view.moving(`${key} = ${value}`, arrival)}
         ...${around(x, y, width, height)}
       />
-      ${isOld &&
-      html`<text x=${x} y=${y + height / 2 + 18} class="mid soft"
-        >${view.say("overwritten")}</text
-      >`}
+      ${
+        isOld &&
+        html`<text x=${x} y=${y + height / 2 + 18} class="mid soft"
+          >${view.say("overwritten")}</text
+        >`
+      }
     `;
   }
 

@@ -47,11 +47,13 @@ function Board({ state, states, step, width, height, mark, say }) {
   return html`
     <${Messages} ...${{ state, step, latestCalls, view }} />
     ${state.stores.map((_, i) => html`<${Store} ...${{ state, i, view }} />`)}
-    ${state.clients
-      ? state.clients.map(
-          (name, i) => html`<${Client} call=${latestCalls[i]} ...${{ name, i, calls, view }} />`,
-        )
-      : html`<${Log} entries=${state.log ?? []} view=${view} />`}
+    ${
+      state.clients
+        ? state.clients.map(
+            (name, i) => html`<${Client} call=${latestCalls[i]} ...${{ name, i, calls, view }} />`,
+          )
+        : html`<${Log} entries=${state.log ?? []} view=${view} />`
+    }
   `;
 }
 
@@ -117,8 +119,9 @@ function Client({ name, call, i, calls, view }) {
     <path class="grid" d="M${box.x} ${box.y + barHeight}h${box.width}" />
     ${view.wide && [1, 2, 3].map(drawDot)}
     <g ...${view.moving(`screen ${i} ${contents}`, typing)}>
-      ${call.note &&
-      html`<text x=${middleOf(box)} y=${y + 5} class=${noteLook}>${call.note}</text>`}
+      ${
+        call.note && html`<text x=${middleOf(box)} y=${y + 5} class=${noteLook}>${call.note}</text>`
+      }
       ${!call.note && !call.holds && html`<${Terminal} ...${{ requests, box, y, view }} />`}
     </g>
     <text x=${middleOf(box)} y=${barY + 5} class="mid strong large">${name}</text>
@@ -184,19 +187,23 @@ function Log({ entries, view }) {
     return html`
       <g class="committed ${hue(entry.term)}" ...${motion}>
         <rect ...${box} />
-        ${view.wide
-          ? html`
-              <text x=${x} y=${y - 3} class="mid strong">${i + 1} · t${entry.term}</text>
-              <text x=${x} y=${y + 14} class="mid">${entry.text}</text>
-            `
-          : html`<text x=${x} y=${y + 5} class="mid">t${entry.term}</text>`}
+        ${
+          view.wide
+            ? html`
+                <text x=${x} y=${y - 3} class="mid strong">${i + 1} · t${entry.term}</text>
+                <text x=${x} y=${y + 14} class="mid">${entry.text}</text>
+              `
+            : html`<text x=${x} y=${y + 5} class="mid">t${entry.term}</text>`
+        }
       </g>
     `;
   }
 
   return html`
-    ${entries.length > 0 &&
-    html`<${Tag} text=${title} look="reach" marked=${view.marks.includes("log")} ...${place} />`}
+    ${
+      entries.length > 0 &&
+      html`<${Tag} text=${title} look="reach" marked=${view.marks.includes("log")} ...${place} />`
+    }
     ${view.clients.map(drawEntry)}
   `;
 }
@@ -292,14 +299,16 @@ function Message({ message, name, view }) {
   const bad = reply && (call.refused || call.offline);
 
   return html`
-    ${call.offline
-      ? html`
-          <g ...${growing}>
-            <path class="drawn" d="M${x} ${from.y}V${(y + to.y) / 2 - 6}" />
-            <${Cross} x=${x} y=${(y + to.y) / 2 - 6} r=${6} />
-          </g>
-        `
-      : html`<${Arrow} points=${[from, to]} reply=${reply} ...${growing} />`}
+    ${
+      call.offline
+        ? html`
+            <g ...${growing}>
+              <path class="drawn" d="M${x} ${from.y}V${(y + to.y) / 2 - 6}" />
+              <${Cross} x=${x} y=${(y + to.y) / 2 - 6} r=${6} />
+            </g>
+          `
+        : html`<${Arrow} points=${[from, to]} reply=${reply} ...${growing} />`
+    }
     <${Tag} ...${{ text, x, y, bad }} ...${riding} />
   `;
 }

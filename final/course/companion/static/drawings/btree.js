@@ -150,17 +150,19 @@ function Cost({ frame, i, step, view, say, go }) {
     <g transform="translate(0 ${view.costY(i)})" ...${pressable(undefined, () => go(i))}>
       <rect class="reach" width=${view.width} height=${view.costHeight} />
       <text y=${textY} class=${looks.text}>${say(frame.name)}</text>
-      ${i <= step &&
-      html`
-        <g ...${thing(`cost ${i}`, { grows: "right", turn: 4 })}>
-          <rect class=${looks.bar} width=${width} ...${bar} />
-          <rect class=${looks.leaves} width=${leaves * view.pageWidth} ...${bar} />
-          <text x=${bar.x + width + 7} y=${textY}>
-            <tspan class="strong">${say("pages", written)}</tspan>
-            ${view.wide && html`<tspan dx="10" class="soft">${say("of which", leaves)}</tspan>`}
-          </text>
-        </g>
-      `}
+      ${
+        i <= step &&
+        html`
+          <g ...${thing(`cost ${i}`, { grows: "right", turn: 4 })}>
+            <rect class=${looks.bar} width=${width} ...${bar} />
+            <rect class=${looks.leaves} width=${leaves * view.pageWidth} ...${bar} />
+            <text x=${bar.x + width + 7} y=${textY}>
+              <tspan class="strong">${say("pages", written)}</tspan>
+              ${view.wide && html`<tspan dx="10" class="soft">${say("of which", leaves)}</tspan>`}
+            </text>
+          </g>
+        `
+      }
     </g>
   `;
 }

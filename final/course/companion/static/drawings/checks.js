@@ -57,9 +57,11 @@ export function Drawing(props) {
     <${Exchange} ...${{ state, view }} ...${route} />
     ${(view.wide || isRecovery) && html`<${Log} boxes=${view.boxes} ...${{ current, view }} />`}
     <g data-backdrop=${String(isRecovery)}
-      >${isRecovery
-        ? html`<${Recovery} before=${states[step - 1]} ...${{ state, current, view }} />`
-        : html`<${Track} ...${{ state, current, view }} />`}</g
+      >${
+        isRecovery
+          ? html`<${Recovery} before=${states[step - 1]} ...${{ state, current, view }} />`
+          : html`<${Track} ...${{ state, current, view }} />`
+      }</g
     >
     <${Accounts} ...${{ state, view }} />
   `;
@@ -112,17 +114,21 @@ function Track({ state, current, view }) {
       (name, i) =>
         html`<${Gate} x=${gateXs[i]} isClosed=${i === stoppedAt} ...${{ name, view }} />`,
     )}
-    ${state.header &&
-    html`
-      <${Arrow}
-        points=${[...from, { x: gateXs[stoppedAt] ?? end, y }]}
-        ...${thing(`way ${view.step}`, { fleeting: true })}
-      />
-      ${drawHeader(state.header)}
-    `}
-    ${wide &&
-    isForStore &&
-    html`<${Store} x=${view.right - 46} y=${y} revision=${state.revision} view=${view} />`}
+    ${
+      state.header &&
+      html`
+        <${Arrow}
+          points=${[...from, { x: gateXs[stoppedAt] ?? end, y }]}
+          ...${thing(`way ${view.step}`, { fleeting: true })}
+        />
+        ${drawHeader(state.header)}
+      `
+    }
+    ${
+      wide &&
+      isForStore &&
+      html`<${Store} x=${view.right - 46} y=${y} revision=${state.revision} view=${view} />`
+    }
   `;
 }
 
@@ -190,15 +196,19 @@ function Accounts({ state, view }) {
       glow=${view.glow("authRevision") || view.glow("current")}
     />
     ${[user, role, permission].map(box => html`<${Box} ...${box} look="disk t0" />`)}
-    ${state.hasRole
-      ? html`<${Arrow} points=${tie(user, role)} ...${grows} />`
-      : html`<${Cross} x=${role.x - pitch / 2 - 2} y=${y} />`}
+    ${
+      state.hasRole
+        ? html`<${Arrow} points=${tie(user, role)} ...${grows} />`
+        : html`<${Cross} x=${role.x - pitch / 2 - 2} y=${y} />`
+    }
     <${Arrow} points=${tie(role, permission)} />
-    ${state.lacks &&
-    html`<${Box}
-      ...${boxAt(Math.min(permission.x, view.right - 70), y - 38, say("lacks", state.lacks))}
-      look="gone"
-      glow=${state.wrong && "harmed"}
-    />`}
+    ${
+      state.lacks &&
+      html`<${Box}
+        ...${boxAt(Math.min(permission.x, view.right - 70), y - 38, say("lacks", state.lacks))}
+        look="gone"
+        glow=${state.wrong && "harmed"}
+      />`
+    }
   `;
 }

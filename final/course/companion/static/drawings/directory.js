@@ -258,8 +258,10 @@ function Directories({ state, view, mark, say }) {
     ${drawDirectory(log, 0)}
     <g class="snap-files">${snapRow >= 0 && drawDirectory(snap, snapRow)}</g>
     ${backupRow >= 0 && html`<text y=${backupY} class="soft">${say("outside")}</text>`}
-    ${!view.hasAxis &&
-    html`<text x=${view.width} y=${view.top - 14} class="end axis">${say("dashed")}</text>`}
+    ${
+      !view.hasAxis &&
+      html`<text x=${view.width} y=${view.top - 14} class="end axis">${say("dashed")}</text>`
+    }
   `;
 }
 
@@ -290,8 +292,10 @@ function File(props) {
       data-file=${file.path}
     >
       <${Name} ...${{ file, mark, x, width, height }} motion=${thing("name " + file.path)} />
-      ${file.locked &&
-      html`<${Lock} ...${lock} ...${thing("lock " + row, { from: "name " + file.path })} />`}
+      ${
+        file.locked &&
+        html`<${Lock} ...${lock} ...${thing("lock " + row, { from: "name " + file.path })} />`
+      }
       ${file.path.endsWith(".broken") && html`<${Cross} x=${lock.x + 5} y=${lock.y} />`}
       <${isSegment ? Segment : Snapshot} ...${props} />
     </g>
@@ -363,9 +367,15 @@ function Segment({ file, row, state, view, mark, say }) {
   const note = file.gone ? say("gone") : records.length === 0 && say("empty");
   return html`
     ${view.hasAxis && html`<path class="thin" d="M${view.left} ${height / 2}H${lineEnd}" />`}
-    ${hasZeros
-      ? html`<${Box} look="gone" ...${zeros} motion=${thing("zeros " + row, { grows: "right" })} />`
-      : note && html`<text x=${end + 2} y=${height / 2 + 4.5} class="axis clear">${note}</text>`}
+    ${
+      hasZeros
+        ? html`<${Box}
+            look="gone"
+            ...${zeros}
+            motion=${thing("zeros " + row, { grows: "right" })}
+          />`
+        : note && html`<text x=${end + 2} y=${height / 2 + 4.5} class="axis clear">${note}</text>`
+    }
     ${records.sort(ascending(isDiamond)).map(drawRecord)}
   `;
 }
@@ -430,12 +440,14 @@ function Result({ state, view, say }) {
       rule=${view.footerY}
       width=${view.width}
     />
-    ${log
-      ? html`<${RecoveredLog} ...${{ log, wrong, y, view, say }} />`
-      : html`
-          <${Cross} x=${errorX + 7} y=${y + error.height / 2} />
-          <foreignObject ...${error}><p class="note fault">${text}</p></foreignObject>
-        `}
+    ${
+      log
+        ? html`<${RecoveredLog} ...${{ log, wrong, y, view, say }} />`
+        : html`
+            <${Cross} x=${errorX + 7} y=${y + error.height / 2} />
+            <foreignObject ...${error}><p class="note fault">${text}</p></foreignObject>
+          `
+    }
   `;
 }
 
@@ -463,8 +475,10 @@ function RecoveredLog({ log, wrong, y, view, say }) {
   return html`
     ${reach > 0 && drawPart(`${kind} ${reach}`, 1, reach, say(kind, reach))}
     ${entries.map(text => drawPart(text, indexOf(text), indexOf(text), view.entryLabel(text)))}
-    ${wrong &&
-    html`<${Box} look="missing" labels=${["✕ " + say("wrong"), "✕"]} ...${hole} ...${row} />`}
+    ${
+      wrong &&
+      html`<${Box} look="missing" labels=${["✕ " + say("wrong"), "✕"]} ...${hole} ...${row} />`
+    }
   `;
 }
 
@@ -485,8 +499,9 @@ function PowerCut({ state, step, view, say, go }) {
     const nameLook = stop.step === step ? "strong" : "axis";
     return html`
       <g class="${stop.step <= step ? "committed" : "gone"} t0"><rect ...${dash} rx="2" /></g>
-      ${wide &&
-      html`<text x=${stop.x} y=${nameY} class="mid clear ${nameLook}">${stop.call}</text>`}
+      ${
+        wide && html`<text x=${stop.x} y=${nameY} class="mid clear ${nameLook}">${stop.call}</text>`
+      }
     `;
   }
 

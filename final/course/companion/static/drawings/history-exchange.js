@@ -28,8 +28,10 @@ export function Exchanges({ states, step, view, mark }) {
       <g data-backdrop=${view.wide ? undefined : step}>
         ${view.wide && i > 0 && html`<path class="grid" d="M0 ${row.top}H${view.width}" />`}
         ${row.code.map(drawCode)}
-        ${i <= step &&
-        html`<${Request} ...${{ state, i, row, wrote, view }} mark=${i === step && mark} />`}
+        ${
+          i <= step &&
+          html`<${Request} ...${{ state, i, row, wrote, view }} mark=${i === step && mark} />`
+        }
       </g>
     `;
   });

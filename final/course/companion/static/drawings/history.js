@@ -44,9 +44,11 @@ export function Drawing({ state, states, step, width, height, mark, say }) {
 
   return html`
     <${History} ...${shared} />
-    ${state.bands
-      ? state.bands.map(drawBand)
-      : html`<${Exchanges} ...${{ states, step }} ...${shared} />`}
+    ${
+      state.bands
+        ? state.bands.map(drawBand)
+        : html`<${Exchanges} ...${{ states, step }} ...${shared} />`
+    }
   `;
 }
 
@@ -100,13 +102,15 @@ function History({ state, view, mark, say }) {
   const end = view.edge(state.oldest);
   return html`
     <rect class="behind" x="1" y="1" width=${view.width - 2} height=${view.top - 2} rx="10" />
-    ${state.oldest > 0 &&
-    html`
-      <g class="gone" ...${thing("compacted", { grows: "right" })}>
-        <rect x=${left} y=${view.top} width=${end - left} height=${view.height - view.top - 1} />
-        <text x=${end - 6} y=${view.top + 15} class="end">${say("compacted")}</text>
-      </g>
-    `}
+    ${
+      state.oldest > 0 &&
+      html`
+        <g class="gone" ...${thing("compacted", { grows: "right" })}>
+          <rect x=${left} y=${view.top} width=${end - left} height=${view.height - view.top - 1} />
+          <text x=${end - 6} y=${view.top + 15} class="end">${say("compacted")}</text>
+        </g>
+      `
+    }
     <text x="7" y=${y + 5} class="strong">${say("history")}</text>
     <path class="thin" d="M${left} ${y}H${view.width - 8}" />
     ${view.revisions.map(drawChange)}

@@ -265,8 +265,10 @@ function Log({ frames, state, view, say }) {
         drop=${5}
         ...${{ x, y, width, height }}
       />
-      ${isReplayed &&
-      html`<${Arrow} points=${points} ...${thing(`replay ${rev}`, { grows: "up", turn: -1 })} />`}
+      ${
+        isReplayed &&
+        html`<${Arrow} points=${points} ...${thing(`replay ${rev}`, { grows: "up", turn: -1 })} />`
+      }
     `;
   }
 
@@ -326,8 +328,10 @@ function Generations({ name, state, view, isMarked, say }) {
       <g ...${thing(`generation ${revs[0]}`, { grows: "right" })}>
         <rect class="record" x=${from} y=${y - 20} width=${to - from} height="40" rx="20" />
         ${i === 0 && html`<${KeyName} name=${name} capsuleX=${nameX} y=${y} />`}
-        ${hasCaption &&
-        html`<text x=${captionX} y=${y + 5} class="mid faint">${say("generation")}</text>`}
+        ${
+          hasCaption &&
+          html`<text x=${captionX} y=${y + 5} class="mid faint">${say("generation")}</text>`
+        }
         ${revs.map(drawBead)}
       </g>
     `;

@@ -137,10 +137,12 @@ function Column({ column, state, view, glowOf, say }) {
         <g ...${thing("refusal", { grows: "down", turn: 1 })}>
           <path class="drawn" d="M${box.x} ${start.y}V${halfway.y}m-14 0h28" />
           <text x=${box.x} y=${halfway.y + 18} class="mid strong">${say("refused")}</text>
-          ${wide &&
-          html`<text x=${box.x} y=${halfway.y + 36} class="mid soft"
-            >${say("taken", key, current)}</text
-          >`}
+          ${
+            wide &&
+            html`<text x=${box.x} y=${halfway.y + 36} class="mid soft"
+              >${say("taken", key, current)}</text
+            >`
+          }
         </g>
       `;
     }

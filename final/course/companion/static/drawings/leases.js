@@ -206,8 +206,12 @@ function Renewals({ renewals, state, view, say }) {
   return html`
     ${renewals.map(renewal => html`<${RenewalArrow} renewal=${renewal} view=${view} />`)}
     <text x=${captionX} y=${y} class="end faint">${say("renewals")}</text>
-    ${hasJustRenewed &&
-    html`<text x=${view.x(state.now) + 12} y=${y} class="soft renewal-note">${say(outcome)}</text>`}
+    ${
+      hasJustRenewed &&
+      html`<text x=${view.x(state.now) + 12} y=${y} class="soft renewal-note"
+        >${say(outcome)}</text
+      >`
+    }
   `;
 }
 
@@ -219,9 +223,11 @@ function RenewalArrow({ renewal, view }) {
   return html`
     <g class=${look} transform="translate(${view.x(renewal.now)} ${tipY})" ...${motion}>
       <path class="message" d="M0 ${tailY - tipY}V-4" />
-      ${renewal.refused
-        ? html`<${Cross} x=${0} y=${-5} r=${6} />`
-        : html`<path class="head" d="M0 0l-4 -8h8z" />`}
+      ${
+        renewal.refused
+          ? html`<${Cross} x=${0} y=${-5} r=${6} />`
+          : html`<path class="head" d="M0 0l-4 -8h8z" />`
+      }
     </g>
   `;
 }
@@ -343,15 +349,17 @@ function KeyRow({ state, past, markedRow, view }) {
     <${Bar} row="key" from=${0} to=${deletedAt ?? state.now} ...${{ markedRow, view }}>
       <text x="16" y=${view.barHeight / 2 + 5} class="mono">lock=${past[0].lock}</text>
     <//>
-    ${deletedAt &&
-    html`<${Disc}
-      look="tombstone"
-      text="†"
-      x=${view.x(deletedAt)}
-      y=${y}
-      r=${view.barHeight / 2}
-      drop=${5}
-    />`}
+    ${
+      deletedAt &&
+      html`<${Disc}
+        look="tombstone"
+        text="†"
+        x=${view.x(deletedAt)}
+        y=${y}
+        r=${view.barHeight / 2}
+        drop=${5}
+      />`
+    }
   `;
 }
 

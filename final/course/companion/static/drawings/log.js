@@ -116,9 +116,11 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
   const shared = { state, view, say };
   return html`
     ${view.isSaving && html`<${SaveLanes} ...${shared} />`}
-    ${showsBytes &&
-    (view.wide || !view.isSaving) &&
-    html`<${ZoomLines} record=${chosen} view=${view} />`}
+    ${
+      showsBytes &&
+      (view.wide || !view.isSaving) &&
+      html`<${ZoomLines} record=${chosen} view=${view} />`
+    }
     ${markedField === "checksum" && html`<${Chain} last=${chosen} view=${view} />`}
     ${records.map(drawRecord)} ${!view.isSaving && html`<${FileRow} ...${shared} />`}
     ${showsBytes && html`<${Bytes} record=${chosen} ...${{ mark, markedField }} ...${shared} />`}
@@ -237,15 +239,21 @@ function SaveLanes({ view, say }) {
       <g class="lane-${name}">
         <rect class="thin" ...${band} rx="7" />
         <${Part} y=${middle + (wide ? -4 : 5)} name=${say(name)} />
-        ${hasRoom &&
-        html`<text y=${middle} ...${notePlace} class="faint lane-note">${say(note)}</text>`}
-        ${next &&
-        html`<text x=${0.55 * view.width} y=${nextY} class="mono soft ${next}">↓ ${next}</text>`}
-        ${next &&
-        wide &&
-        html`<text x=${left + 4} y=${middle + 4} class="axis lane-note"
-          >${say("risk " + name)}</text
-        >`}
+        ${
+          hasRoom &&
+          html`<text y=${middle} ...${notePlace} class="faint lane-note">${say(note)}</text>`
+        }
+        ${
+          next &&
+          html`<text x=${0.55 * view.width} y=${nextY} class="mono soft ${next}">↓ ${next}</text>`
+        }
+        ${
+          next &&
+          wide &&
+          html`<text x=${left + 4} y=${middle + 4} class="axis lane-note"
+            >${say("risk " + name)}</text
+          >`
+        }
       </g>
     `;
   });
@@ -287,10 +295,12 @@ function Replay({ view, say }) {
     return html`
       <path class="drawn" d="M${x} ${view.bottom + 24}V${top - 4}m-4 -6l4 6l4 -6" />
       ${[...record.log, ...dropped].map(drawEntry)}
-      ${dropped.length > 0 && [
-        drawNote(record.log.length - 1, "replaced"),
-        drawNote(record.log.length, "dropped"),
-      ]}
+      ${
+        dropped.length > 0 && [
+          drawNote(record.log.length - 1, "replaced"),
+          drawNote(record.log.length, "dropped"),
+        ]
+      }
     `;
   }
 
@@ -299,9 +309,11 @@ function Replay({ view, say }) {
     <text x=${view.left} y=${rowY(row) + 4} class="axis clear">${say("index", row + 1)}</text>
   `;
   return html`
-    ${view.wide
-      ? html`<${Part} y=${rowY(0) - 4} name=${say("replay")} note=${say("so far")} />`
-      : html`<text y=${view.bottom + 19} class="strong">${say("replay")} ${say("so far")}</text>`}
+    ${
+      view.wide
+        ? html`<${Part} y=${rowY(0) - 4} name=${say("replay")} note=${say("so far")} />`
+        : html`<text y=${view.bottom + 19} class="strong">${say("replay")} ${say("so far")}</text>`
+    }
     ${view.wide && range(0, rowCount).map(drawRow)} ${records.map(drawColumn)}
   `;
 }
@@ -313,11 +325,13 @@ function FileRow({ view, say }) {
   const zeros = { x, y: top, width: view.width - x, height: view.recordHeight };
   const sectorX = view.x(sectorBytes);
   return html`
-    ${sectorX < x &&
-    html`
-      <path class="drawn" d="M${sectorX} ${top - 20}V${view.bottom + 4}" />
-      <text x=${sectorX - 12} y=${top - 9} class="end strong">${say("sector")}</text>
-    `}
+    ${
+      sectorX < x &&
+      html`
+        <path class="drawn" d="M${sectorX} ${top - 20}V${view.bottom + 4}" />
+        <text x=${sectorX - 12} y=${top - 9} class="end strong">${say("sector")}</text>
+      `
+    }
     ${wide && html`<${Part} y=${top + 16} name="0-0.wal" note=${say("file")} />`}
     ${!wide && view.isIntact && html`<${Part} y=${top - 10} name=${say("file")} />`}
     <${Tile}
@@ -504,8 +518,10 @@ function Bytes({ record, mark, markedField, state, view, say }) {
     return html`
       <rect class=${name === markedField ? "marked" : "record"} ...${box} />
       <text x=${x} y=${y} class="mid soft">${fits && label}</text>
-      ${isChained &&
-      html`<text x=${x} y=${height + 31} class="mid axis chain">${say("chain")}</text>`}
+      ${
+        isChained &&
+        html`<text x=${x} y=${height + 31} class="mid axis chain">${say("chain")}</text>`
+      }
     `;
   }
 
@@ -523,12 +539,16 @@ function Bytes({ record, mark, markedField, state, view, say }) {
     <g class="framing" transform="translate(0 ${view.bytesY})">
       ${Object.entries(fields).map(drawField)}
       ${damaged && (!mark || isPlain) && html`<rect class="marked" ...${damaged} />`}
-      ${damaged &&
-      html`<rect class="broken" ...${damaged} ...${thing("damage", { grows: "right" })} />`}
+      ${
+        damaged &&
+        html`<rect class="broken" ...${damaged} ...${thing("damage", { grows: "right" })} />`
+      }
       ${current.map(drawByte)}
-      ${damaged &&
-      (view.wide || isPlain) &&
-      html`<${OriginalBytes} ...${{ saved, changed, damaged, say }} />`}
+      ${
+        damaged &&
+        (view.wide || isPlain) &&
+        html`<${OriginalBytes} ...${{ saved, changed, damaged, say }} />`
+      }
     </g>
   `;
 }
@@ -670,11 +690,15 @@ function RestartLine({ x, y, label, indent, restart, view, say }) {
     <g transform="translate(${x} ${y})" data-verdict=${verdict}>
       <text y="4" class=${hardState ? "" : "strong"}>${label}</text>
       ${entries.map(drawEntry)}
-      ${entries.length === 0 &&
-      html`<text x=${indent} y=${lineY + 4} class="faint">${say("nothing")}</text>`}
-      ${lost
-        ? html`<text x=${end} y=${lineY + 4} class="strong bad">✕ ${loss}</text>`
-        : html`<text x=${indent + 124} y=${lineY + 4} class="soft">${hardState}</text>`}
+      ${
+        entries.length === 0 &&
+        html`<text x=${indent} y=${lineY + 4} class="faint">${say("nothing")}</text>`
+      }
+      ${
+        lost
+          ? html`<text x=${end} y=${lineY + 4} class="strong bad">✕ ${loss}</text>`
+          : html`<text x=${indent + 124} y=${lineY + 4} class="soft">${hardState}</text>`
+      }
     </g>
   `;
 }

@@ -82,13 +82,17 @@ function Loop({ state, view, say }) {
   return html`
     <g class=${classes(!state.role && "gone")}><path class="behind" d=${outline} /></g>
     <text x=${loop.x} y="16" class="mid strong">node.run · ${role}</text>
-    ${wide &&
-    state.role &&
-    html`
-      ${state.fate !== "untaken" &&
-      html`<path class="commit" d="M${hub.x} ${hub.y}L${portX} ${wire.y}" />`}
-      <${Box} ...${hub} rx=${12} look="committed t0" />
-    `}
+    ${
+      wide &&
+      state.role &&
+      html`
+        ${
+          state.fate !== "untaken" &&
+          html`<path class="commit" d="M${hub.x} ${hub.y}L${portX} ${wire.y}" />`
+        }
+        <${Box} ...${hub} rx=${12} look="committed t0" />
+      `
+    }
   `;
 }
 
@@ -108,11 +112,14 @@ function Wire({ name, state, step, view }) {
 
   return html`
     <path class="drawn" d="M${from} ${y}H${hinge}L${contact} ${isOff ? y + 14 : y}" />
-    ${isOff
-      ? html`<path class="ahead" d="M${contact} ${y}H${to}" />`
-      : html`<${Arrow} points=${horizontal(y, contact, to)} />`}
-    ${hasSwitch &&
-    [hinge, contact].map(x => html`<circle class="thing" cx=${x} cy=${y} r="3.5" />`)}
+    ${
+      isOff
+        ? html`<path class="ahead" d="M${contact} ${y}H${to}" />`
+        : html`<${Arrow} points=${horizontal(y, contact, to)} />`
+    }
+    ${
+      hasSwitch && [hinge, contact].map(x => html`<circle class="thing" cx=${x} cy=${y} r="3.5" />`)
+    }
     <text x=${middle} y=${y - 9} class=${classes("mid", (isOff || !view.wide) && "axis")}
       >${label}</text
     >
@@ -160,19 +167,25 @@ function Application({ state, view, glowOf, say }) {
     <rect class=${glowOf("readyc") || (field ? "thing" : "slot")} ...${tray} />
     ${field && html`<text x=${x} y="41" class="mid strong">${wide && "Ready: "}${field}</text>`}
     ${items.map(drawItem)}
-    ${field &&
-    items.length === 0 &&
-    html`<text x=${x} y=${46 + pitch} class="mid bad">${say("empty")}</text>`}
+    ${
+      field &&
+      items.length === 0 &&
+      html`<text x=${x} y=${46 + pitch} class="mid bad">${say("empty")}</text>`
+    }
     ${offer && html`<${Box} ...${offer} look=${state.fate === "offered" ? "memory t0" : "gone"} />`}
-    ${state.via === "advancec" &&
-    html`<${Box} ...${boxAt(x, rowY(2), "Advance")} width=${side} glow=${glowOf("advancec")} />`}
-    ${state.early &&
-    html`<${Box}
-      ...${boxAt(x, rowY(3), state.early[1])}
-      width=${side}
-      glow="marked"
-      motion=${thing("early", { from: hub })}
-    />`}
+    ${
+      state.via === "advancec" &&
+      html`<${Box} ...${boxAt(x, rowY(2), "Advance")} width=${side} glow=${glowOf("advancec")} />`
+    }
+    ${
+      state.early &&
+      html`<${Box}
+        ...${boxAt(x, rowY(3), state.early[1])}
+        width=${side}
+        glow="marked"
+        motion=${thing("early", { from: hub })}
+      />`
+    }
   `;
 }
 

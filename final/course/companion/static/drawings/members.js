@@ -207,10 +207,12 @@ function Member({ name, x, state, view }) {
     >
       ${shape === "down" && html`<${Cross} x=${x + 0.74 * r} y=${y - 0.74 * r} />`}
     <//>
-    ${note &&
-    html`<text x=${Math.min(x, view.width - 36)} y=${y + r + 22} class="mid soft"
-      >${say(note)}</text
-    >`}
+    ${
+      note &&
+      html`<text x=${Math.min(x, view.width - 36)} y=${y + r + 22} class="mid soft"
+        >${say(note)}</text
+      >`
+    }
     <${Box} ...${view.card} x=${x} ...${card} />
   `;
 }

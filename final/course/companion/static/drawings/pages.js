@@ -231,11 +231,13 @@ function File(shared) {
       note=${view.roomy && say("pages", pages.length)}
     />
     ${pages.map(drawPage)}
-    ${(view.wide || !pending) &&
-    html`
-      <text x=${view.left} y=${noteY} class=${pending ? "strong" : "soft free-list"}>
-        ${pending ? say("pending", pending) : say("free", free.join(", "))}
-      </text>
-    `}
+    ${
+      (view.wide || !pending) &&
+      html`
+        <text x=${view.left} y=${noteY} class=${pending ? "strong" : "soft free-list"}>
+          ${pending ? say("pending", pending) : say("free", free.join(", "))}
+        </text>
+      `
+    }
   `;
 }

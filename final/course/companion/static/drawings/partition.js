@@ -92,13 +92,15 @@ function Links({ state, view }) {
   return html`
     <path class="drawn" d="M${first.x} ${first.y}V${second.y}" />
     <path class=${state.isCut ? "ahead" : "drawn"} d=${toLonely} />
-    ${state.isCut &&
-    html`
-      <g ...${thing("wall", { grows: "down", fleeting: true })}>
-        <path class="broken" d="M${x} 8V${view.height - 8}" />
-        ${[first, second].map(from => html`<${Cross} x=${x} y=${crossingY(from)} r=${7} />`)}
-      </g>
-    `}
+    ${
+      state.isCut &&
+      html`
+        <g ...${thing("wall", { grows: "down", fleeting: true })}>
+          <path class="broken" d="M${x} 8V${view.height - 8}" />
+          ${[first, second].map(from => html`<${Cross} x=${x} y=${crossingY(from)} r=${7} />`)}
+        </g>
+      `
+    }
   `;
 }
 
@@ -160,9 +162,11 @@ function Call({ call, result, marked, place, view, say }) {
   const motion = hasArrived && thing(result, { from: "m3", turn: 1 });
 
   return html`
-    ${hasArrived && marked
-      ? html`<${Arrow} reply points=${points} />`
-      : html`<path class="drawn" d="M${points.map(({ x, y }) => `${x} ${y}`).join("L")}" />`}
+    ${
+      hasArrived && marked
+        ? html`<${Arrow} reply points=${points} />`
+        : html`<path class="drawn" d="M${points.map(({ x, y }) => `${x} ${y}`).join("L")}" />`
+    }
     <text x=${place.x} y=${place.y - 18} class=${classes("mid", !marked && "soft")}
       >${say(call) ?? call}</text
     >

@@ -283,8 +283,10 @@ function NodeLogs({ state, view, marks, say }) {
     const fault = word && `${row.name} ${say(word)}`;
     return html`
       <g transform="translate(${grid.left} ${grid.rowY(i) + view.detailY})">
-        ${view.hasDetails(row) &&
-        html`<${topics[state.topic]} ...${{ row, state, grid, isMarked, say }} />`}
+        ${
+          view.hasDetails(row) &&
+          html`<${topics[state.topic]} ...${{ row, state, grid, isMarked, say }} />`
+        }
         ${fault && html`<text x=${grid.room} y="4.5" class="end strong bad">${fault}</text>`}
       </g>
     `;
@@ -331,21 +333,25 @@ function Progress({ row, state, grid, isMarked, say }) {
   const pause = stateText === "Replicate" ? "windowFull" : "paused";
 
   return html`
-    ${isFollower &&
-    html`
-      <g class="internals" transform="translate(${-9 - labelWidth(stateText)} -19)">
-        <${Label} text=${stateText} outline=${isMarked("state") && "marked"} />
-      </g>
-    `}
+    ${
+      isFollower &&
+      html`
+        <g class="internals" transform="translate(${-9 - labelWidth(stateText)} -19)">
+          <${Label} text=${stateText} outline=${isMarked("state") && "marked"} />
+        </g>
+      `
+    }
     ${paused && html`<${Caption} text=${say(pause, state.rows[state.leader].name)} />`}
     ${inflights && html`<${Inflights} marked=${isMarked("inflights")} ...${{ row, grid, say }} />`}
     <g class="internals">
       <${Label} x=${matchX} text=${matchText} outline=${isMarked("match") && "marked"} />
-      ${isFollower &&
-      html`
-        <path class="head t0" d=${pointer} ...${thing(`${row.name} Next`)} />
-        <${Label} x=${nextX} text=${nextText} outline=${isMarked("next") && "marked"} />
-      `}
+      ${
+        isFollower &&
+        html`
+          <path class="head t0" d=${pointer} ...${thing(`${row.name} Next`)} />
+          <${Label} x=${nextX} text=${nextText} outline=${isMarked("next") && "marked"} />
+        `
+      }
     </g>
   `;
 }
@@ -468,11 +474,13 @@ function Seats({ row, caption, backers, marked, grid, say }) {
           rx="14"
         />
         ${names.map(drawSeat)}
-        ${backers &&
-        !row.fault &&
-        html`<text x=${width + 8} y="4.5" class=${classes("strong", row.broken && "bad")}
-          >${verdict}</text
-        >`}
+        ${
+          backers &&
+          !row.fault &&
+          html`<text x=${width + 8} y="4.5" class=${classes("strong", row.broken && "bad")}
+            >${verdict}</text
+          >`
+        }
       </g>
     `;
   }

@@ -123,10 +123,12 @@ function Messages({ kind, column, state, view, moves, say }) {
     <g ...${moves(kind, column)}>
       ${Object.keys(state.messages[kind]).map(drawRoute)}
       <text x=${middle} y=${labelY} class="mid strong">${say(kind, state.applied[0])}</text>
-      ${view.wide &&
-      html`<text x=${middle} y=${labelY + 18} class="mid axis"
-        >${kind === "commit" ? "MsgApp" : kind}</text
-      >`}
+      ${
+        view.wide &&
+        html`<text x=${middle} y=${labelY + 18} class="mid axis"
+          >${kind === "commit" ? "MsgApp" : kind}</text
+        >`
+      }
     </g>
   `;
 }
@@ -154,12 +156,14 @@ function Client({ state, view, moves, mark, say }) {
       />
       <${Box} ...${response} x=${responseRight - response.width / 2} glow=${glow} />
     </g>
-    ${isLocal &&
-    html`<text
-      x=${left}
-      y=${view.height - (wide ? 24 : 4)}
-      class=${classes("strong", state.wrong && "bad")}
-      >${say("alone")}</text
-    >`}
+    ${
+      isLocal &&
+      html`<text
+        x=${left}
+        y=${view.height - (wide ? 24 : 4)}
+        class=${classes("strong", state.wrong && "bad")}
+        >${say("alone")}</text
+      >`
+    }
   `;
 }

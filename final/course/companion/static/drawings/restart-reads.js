@@ -119,16 +119,20 @@ function Read({ read: { request, result, gate }, row, state, view }) {
 
   return html`
     <${Box} ...${caller} motion=${thing(`caller ${row}`, { grows: "right" })} />
-    ${gate &&
-    html`<${Gate} index=${gate} isOpen=${Boolean(result)} ...${{ start, atGate, view }} />`}
-    ${result &&
-    html`
-      <${Arrow} points=${[atGate ?? start, turnsUp, inBand]} ...${onward} />
-      <g ...${thing(`response ${row}`, { grows: "down", turn: turns.response })}>
-        <${Arrow} points=${back} reply />
-        <${Box} ...${response} glow=${glow} />
-      </g>
-    `}
+    ${
+      gate &&
+      html`<${Gate} index=${gate} isOpen=${Boolean(result)} ...${{ start, atGate, view }} />`
+    }
+    ${
+      result &&
+      html`
+        <${Arrow} points=${[atGate ?? start, turnsUp, inBand]} ...${onward} />
+        <g ...${thing(`response ${row}`, { grows: "down", turn: turns.response })}>
+          <${Arrow} points=${back} reply />
+          <${Box} ...${response} glow=${glow} />
+        </g>
+      `
+    }
   `;
 }
 

@@ -63,8 +63,10 @@ export function Drawing(props) {
     />
     ${applied.map(box => html`<${Effect} ...${{ box, state, view }} />`)}
     <${Log} ...${{ boxes, view }} />
-    ${state.entries.length === 0 &&
-    html`<${Label} x=${view.x(0.5)} y=${logY} text=${say("empty")} look="faint" />`}
+    ${
+      state.entries.length === 0 &&
+      html`<${Label} x=${view.x(0.5)} y=${logY} text=${say("empty")} look="faint" />`
+    }
     <${Progress}
       name="applied"
       text=${progressOf(state, say)}

@@ -65,8 +65,12 @@ export function Drawing(props) {
       drawPut(put, { row: "original", look: isRestored && !isSaved(put) ? "gone" : undefined }),
       drawPut(put, { ...seen, source: "original", glow: !isSaved(put) && view.glow("watcher") }),
     ])}
-    ${isRestored &&
-    state.history.filter(isSaved).map(put => drawPut(put, { row: "restored", source: "original" }))}
+    ${
+      isRestored &&
+      state.history
+        .filter(isSaved)
+        .map(put => drawPut(put, { row: "restored", source: "original" }))
+    }
     ${fresh.map(put => drawPut(put, { row: "restored" }))}
     ${received.map(put => drawPut(put, { ...seen, source: "restored" }))}
   `;
@@ -104,14 +108,16 @@ function Axis({ view }) {
     const hasJumped = revision > revisions[i - 1] + 1;
     const hasLabel = wide || revision < 10 || i % 2 === 0;
     return html`
-      ${hasLabel &&
-      html`<text
-        x=${x}
-        y="14"
-        class="mid strong"
-        ...${thing(`revision ${revision}`, { turn: turns.effect })}
-        >${revision}</text
-      >`}
+      ${
+        hasLabel &&
+        html`<text
+          x=${x}
+          y="14"
+          class="mid strong"
+          ...${thing(`revision ${revision}`, { turn: turns.effect })}
+          >${revision}</text
+        >`
+      }
       ${hasJumped && html`<path class="drawn" d="M${x - pitch / 2 - 8} 29l4 -12m2 12l4 -12" />`}
     `;
   }
@@ -133,13 +139,15 @@ function Row({ row, name, id, view }) {
   return html`
     <path class="ahead ${row}-row" d="M${view.start} ${y}H${view.width}" />
     <text y=${nameY} class="strong ${row}-row">${name}</text>
-    ${id &&
-    html`<${Label}
-      ...${idPlace}
-      text="ID ${id.slice(0, 8)}…"
-      look="soft cluster-id"
-      glow=${view.glow("cluster")}
-    />`}
+    ${
+      id &&
+      html`<${Label}
+        ...${idPlace}
+        text="ID ${id.slice(0, 8)}…"
+        look="soft cluster-id"
+        glow=${view.glow("cluster")}
+      />`
+    }
   `;
 }
 
@@ -206,8 +214,10 @@ function Watch({ watch, missed, view }) {
       put => html`<${Glow} glow="harmed" x=${view.revisionX(put.revision)} ...${bead} />`,
     )}
     <${Arrow} points=${[origin, target]} reply />
-    ${watch.canceled > 0 &&
-    html`<${Box} ...${notice} glow=${view.glow("canceled")} motion=${motion} />`}
+    ${
+      watch.canceled > 0 &&
+      html`<${Box} ...${notice} glow=${view.glow("canceled")} motion=${motion} />`
+    }
     ${missed.map(
       put =>
         html`<text x=${view.revisionX(put.revision)} y=${rows.restored + r + 24} class="mid bad"

@@ -78,18 +78,20 @@ function Axis({ state, view }) {
   };
 
   return html`
-    ${state.compacted > 0 &&
-    html`
-      <g class="gone">
-        <rect
-          x=${start}
-          y=${top}
-          width=${(state.compacted - 1) * pitch}
-          height=${height - top - 1}
-        />
-        ${view.wide && html`<text x=${start + 8} y=${height - 10}>${view.say("compacted")}</text>`}
-      </g>
-    `}
+    ${
+      state.compacted > 0 &&
+      html`
+        <g class="gone">
+          <rect
+            x=${start}
+            y=${top}
+            width=${(state.compacted - 1) * pitch}
+            height=${height - top - 1}
+          />
+          ${view.wide && html`<text x=${start + 8} y=${height - 10}>${view.say("compacted")}</text>`}
+        </g>
+      `
+    }
     <${Glow} ...${newest} glow=${view.glow("revision")} />
     <${Glow} ...${made} glow=${view.glow("axis")} />
     <text x=${view.left} y=${axisY + 5} class="strong">revision</text>
@@ -160,9 +162,11 @@ function Key({ name, row, past, view }) {
     ${heading}
     <g class="value"><rect x=${x} y=${y - r} width=${end - x} height=${2 * r} rx=${r} /></g>
     ${changes.map(drawChange)}
-    ${view.wide &&
-    !view.hasLease &&
-    html`<text x=${view.end + 10} y=${y + 5} class="soft">mod_revision ${last.revision}</text>`}
+    ${
+      view.wide &&
+      !view.hasLease &&
+      html`<text x=${view.end + 10} y=${y + 5} class="soft">mod_revision ${last.revision}</text>`
+    }
   `;
 }
 

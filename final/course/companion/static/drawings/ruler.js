@@ -68,12 +68,14 @@ export function Drawing({ state, states, step, width, height, mark, say }) {
     ${view.showsLog && html`<${Log} ...${shared} />`}
     ${view.showsHardStates && html`<${HardStates} ...${shared} />`}
     ${state.votes && html`<${Candidates} ...${shared} />`}
-    ${(state.ready || view.hasNode) &&
-    html`
-      <g transform="translate(0 ${view.readyY})">
-        <${state.counter ? Counter : ReadyRow} ...${shared} />
-      </g>
-    `}
+    ${
+      (state.ready || view.hasNode) &&
+      html`
+        <g transform="translate(0 ${view.readyY})">
+          <${state.counter ? Counter : ReadyRow} ...${shared} />
+        </g>
+      `
+    }
   `;
 }
 
@@ -321,13 +323,17 @@ function EntryBox({ row, y, entry, state, view, isMarked }) {
       <g class="${entry.look} ${hue(entry.term)}">
         <rect width=${width} height=${height} rx="5" />
         <text ...${termPlace} y=${textY}>t${entry.term}</text>
-        ${wide &&
-        !isSmallDummy &&
-        html`<text x=${width - 8} y=${textY} class=${textLook}>${entry.text}</text>`}
+        ${
+          wide &&
+          !isSmallDummy &&
+          html`<text x=${width - 8} y=${textY} class=${textLook}>${entry.text}</text>`
+        }
       </g>
       ${state.broken === name && html`<${BrokenOutline} width=${width} height=${height} />`}
-      ${(wide || isDummy) &&
-      html`<text x=${width / 2} y=${height + 18} class="mid axis internals">${caption}</text>`}
+      ${
+        (wide || isDummy) &&
+        html`<text x=${width / 2} y=${height + 18} class="mid axis internals">${caption}</text>`
+      }
     </g>
   `;
 }
@@ -443,15 +449,17 @@ function HardStates({ state, view, isMarked, say }) {
           width=${width}
           height=${storageY + height - upperY}
         />
-        ${!state.node &&
-        html`<${Tile}
-          look="gone"
-          text="✕ ${say("down")}"
-          font="bad"
-          rx="5"
-          drop=${5}
-          ...${{ width, height }}
-        />`}
+        ${
+          !state.node &&
+          html`<${Tile}
+            look="gone"
+            text="✕ ${say("down")}"
+            font="bad"
+            rx="5"
+            drop=${5}
+            ...${{ width, height }}
+          />`
+        }
       </g>
       ${hardStateFields.map(drawField)}
     </g>
@@ -484,12 +492,14 @@ function Candidates({ state, view, say }) {
     const role = hasVote ? "leader" : "candidate";
     return html`
       <${Disc} look="${role} t0" text=${name} font="strong large" drop=${5} ...${{ x, y, r }}>
-        ${hasVote
-          ? vote
-          : html`
-              <path class="ahead" d=${line} />
-              <text ...${label} class="mid faint">${say("unsent")}</text>
-            `}
+        ${
+          hasVote
+            ? vote
+            : html`
+                <path class="ahead" d=${line} />
+                <text ...${label} class="mid faint">${say("unsent")}</text>
+              `
+        }
       <//>
     `;
   });
@@ -532,8 +542,10 @@ function Ready({ state, view, isMarked, say }) {
 
   return html`
     ${heading}
-    ${isMarked("mustsync") &&
-    html`<rect class="marked" x="-5" y="25" width="112" height="21" rx="5" />`}
+    ${
+      isMarked("mustsync") &&
+      html`<rect class="marked" x="-5" y="25" width="112" height="21" rx="5" />`
+    }
     <text y="40" class="faint internals">MustSync ${state.mustSync ? "true" : "false"}</text>
     ${state.ready.map(drawPart)}
   `;
@@ -630,11 +642,13 @@ function Message({ name, value, width, isDone }) {
   return html`
     <g class="t0">
       <path class=${isDone ? "message" : "ahead"} d="M0 ${y}H${tip}" />
-      ${isDone &&
-      html`<path
-        class=${classes("head", type.endsWith("Resp") && "reply")}
-        d="M${tip} ${y}l-9 -4v8z"
-      />`}
+      ${
+        isDone &&
+        html`<path
+          class=${classes("head", type.endsWith("Resp") && "reply")}
+          d="M${tip} ${y}l-9 -4v8z"
+        />`
+      }
       <text x=${width} y=${y + 4.5} class="end strong">${receivers}</text>
       <g ...${thing(`${name} ${value}`)}>
         <rect class="parcel" x=${x} y="6" width=${cardWidth} height="22" rx="3" />
@@ -673,9 +687,11 @@ function Counter({ state, view, isMarked, say }) {
 
     return html`
       <${Part} y=${middle + (wide ? 5 : -4)} name=${say(name)} />
-      ${to >= from
-        ? html`<rect class=${marked ? "marked" : "record"} ...${bar} />`
-        : html`<text x=${x(first)} y=${middle + 5} class="faint">${say("nothing")}</text>`}
+      ${
+        to >= from
+          ? html`<rect class=${marked ? "marked" : "record"} ...${bar} />`
+          : html`<text x=${x(first)} y=${middle + 5} class="faint">${say("nothing")}</text>`
+      }
       ${increments.filter(index => index >= from && index <= to).map(drawIncrement)}
       <text ...${total} class=${classes(wide && "headline", bad && "bad")}
         >${say("counter", value)}</text
@@ -727,8 +743,9 @@ function PhoneReady({ state, view: { width }, isMarked, say }) {
     const room = width - (name === "apply" ? 96 : 118);
     return html`
       <g transform="translate(0 ${i * lineHeight})" data-part=${name}>
-        ${look &&
-        html`<rect class=${look} x="-4" width=${width + 8} height=${lineHeight} rx="5" />`}
+        ${
+          look && html`<rect class=${look} x="-4" width=${width + 8} height=${lineHeight} rx="5" />`
+        }
         <text y="15" class="strong">${titleOf(i, state, say)}</text>
         <text x="130" y="15" class=${fields[0]?.[0].toLowerCase()}
           >${fit(values.join(", "), room)}</text

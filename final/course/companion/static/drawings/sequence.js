@@ -262,10 +262,12 @@ function Call({ call, name, i, now, mark, view }) {
         <g ...${motionOf(kind, { from: [start], turn })}>
           <${Card} via=${call.via} ...${{ box, lines, look }} />
         </g>
-        ${!isError &&
-        html`<g ...${motionOf(kind + " arrow", { grows: to > from ? "down" : "up", turn })}
-          >${line}</g
-        >`}
+        ${
+          !isError &&
+          html`<g ...${motionOf(kind + " arrow", { grows: to > from ? "down" : "up", turn })}
+            >${line}</g
+          >`
+        }
       </g>
     `;
   }
@@ -302,9 +304,11 @@ function Card({ box, lines, via, look }) {
 function NotePin({ x, from, to, lost }) {
   return html`
     <path class="thin" d="M${x} ${from}V${to}" />
-    ${lost
-      ? html`<${Cross} x=${x} y=${from} r=${8} />`
-      : html`<circle class="record" cx=${x} cy=${from} r="5.5" />`}
+    ${
+      lost
+        ? html`<${Cross} x=${x} y=${from} r=${8} />`
+        : html`<circle class="record" cx=${x} cy=${from} r="5.5" />`
+    }
   `;
 }
 
@@ -316,9 +320,11 @@ function Arrow({ x, from, to, lost, reply }) {
   return html`
     <circle cx=${x} cy=${from} r="3" class="head" />
     <path class="message" d="M${x} ${from}V${tip - direction * 8}" />
-    ${lost
-      ? html`<${Cross} x=${x} y=${tip} r=${5.5} />`
-      : html`<path class=${classes("head", reply && "reply")} d=${head} />`}
+    ${
+      lost
+        ? html`<${Cross} x=${x} y=${tip} r=${5.5} />`
+        : html`<path class=${classes("head", reply && "reply")} d=${head} />`
+    }
   `;
 }
 
@@ -353,8 +359,9 @@ function Row({ row, y, source, view, mark, say }) {
   return html`
     <g transform="translate(0 ${y})">
       <text y="5" class=${view.wide ? "strong" : "soft"}>${row.name}</text>
-      ${shown.length < all.length &&
-      html`<text x=${view.left - 3} y="5" class="end faint">…</text>`}
+      ${
+        shown.length < all.length && html`<text x=${view.left - 3} y="5" class="end faint">…</text>`
+      }
       ${all.length === 0 && html`<text x=${view.left} y="5" class="faint">${say("nothing")}</text>`}
       ${shown.map(drawBox)}
     </g>
@@ -381,13 +388,15 @@ function RowBox({ box, x, width, size, marked }) {
         <rect class=${outline} y=${-radius} width=${width} height=${height} rx=${rx} />
         <text x=${textX} y="4.5" class=${classes("mid mono", box.wrong && "bad")}>${box.text}</text>
       </g>
-      ${box.rev &&
-      html`<${Disc}
-        look="${box.look ?? "committed"} t0"
-        x=${radius}
-        r=${radius - 2}
-        text=${box.rev}
-      />`}
+      ${
+        box.rev &&
+        html`<${Disc}
+          look="${box.look ?? "committed"} t0"
+          x=${radius}
+          r=${radius - 2}
+          text=${box.rev}
+        />`
+      }
     </g>
   `;
 }

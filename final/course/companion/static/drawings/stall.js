@@ -83,10 +83,12 @@ function Heartbeats({ state, view }) {
     <path class="lane t0" d="M${view.start} ${rows.raft}H${view.width}" />
     <path class="lane leads t0" d="M${view.start} ${rows.raft}H${lastX}" />
     <path class="head t0" d=${arrows.join("")} />
-    ${view.isSilent &&
-    html`<text x=${tickX((view.begin + view.end) / 2)} y=${tipY - 8} class="mid bad clear"
-      >${say("silence")}</text
-    >`}
+    ${
+      view.isSilent &&
+      html`<text x=${tickX((view.begin + view.end) / 2)} y=${tipY - 8} class="mid bad clear"
+        >${say("silence")}</text
+      >`
+    }
   `;
 }
 
@@ -125,11 +127,15 @@ function Timer({ state, view }) {
 
   return html`
     <path class="thin" d="M${view.start} ${rows.timeout}V${rows.zero}" />
-    ${state.leads &&
-    html`<path class="drawn" d="M${view.start - 4} ${timerY(6)}l10 -4m-10 9l10 -4" />`}
+    ${
+      state.leads &&
+      html`<path class="drawn" d="M${view.start - 4} ${timerY(6)}l10 -4m-10 9l10 -4" />`
+    }
     <path class="record" d=${teeth.join("")} />
-    ${view.isSilent &&
-    html`<path class=${view.glow("timer") || "record"} d=${tooth(view.begin, view.end)} />`}
+    ${
+      view.isSilent &&
+      html`<path class=${view.glow("timer") || "record"} d=${tooth(view.begin, view.end)} />`
+    }
     <path class="lane asks t0" d="M${view.start} ${rows.timeout}H${view.width}" />
     <text x=${view.start + 8} y=${rows.timeout + 16} class="soft clear"
       >${say("timeout", state.electionTicks * state.heartbeat)}</text
@@ -140,11 +146,13 @@ function Timer({ state, view }) {
           >${say("millis", (tick - view.begin) * state.heartbeat)}</text
         >`,
     )}
-    ${!state.leads &&
-    html`
-      <${Cross} x=${endX} y=${rows.timeout} r=${7} />
-      <${Box} ...${leader} look="committed t0" />
-    `}
+    ${
+      !state.leads &&
+      html`
+        <${Cross} x=${endX} y=${rows.timeout} r=${7} />
+        <${Box} ...${leader} look="committed t0" />
+      `
+    }
   `;
 }
 

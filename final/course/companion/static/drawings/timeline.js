@@ -50,11 +50,13 @@ export function Drawing(props) {
     const box = boxOf(bar);
     return html`
       <${Box} ...${box} width=${box.width - 16} look="disk t0" />
-      ${bar.lane !== "m1" &&
-      html`
-        <${Arrow} points=${vertical(x(bar.from), y("m1"), box.y)} />
-        <${Arrow} points=${vertical(x(bar.to), box.y, y("m1"))} reply />
-      `}
+      ${
+        bar.lane !== "m1" &&
+        html`
+          <${Arrow} points=${vertical(x(bar.from), y("m1"), box.y)} />
+          <${Arrow} points=${vertical(x(bar.to), box.y, y("m1"))} reply />
+        `
+      }
     `;
   }
 

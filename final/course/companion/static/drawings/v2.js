@@ -88,8 +88,10 @@ export function Drawing({ state, past, width, height, mark, say }) {
     ${view.wide && html`<path class="grid" d="M0 ${view.top - 6}H${width}" />`}
     <g transform="translate(0 ${view.top})" data-backdrop=${state.client?.name}>
       <${Tree} state=${state} clients=${clients} ...${shared} />
-      ${store.slots &&
-      html`<g transform="translate(0 ${view.treeHeight})"><${History} ...${shared} /></g>`}
+      ${
+        store.slots &&
+        html`<g transform="translate(0 ${view.treeHeight})"><${History} ...${shared} /></g>`
+      }
     </g>
   `;
 }
@@ -164,8 +166,9 @@ function Exchange({ state, spots, view, say }) {
       ${drawLine("request", request, wide ? 16 : 13, "strong")}
     </g>
     <g ...${thing(`response ${response}`, { fleeting: true })}
-      >${response &&
-      drawLine("response", responseText, wide ? 40 : 31, state.broken ? "bad" : "")}</g
+      >${
+        response && drawLine("response", responseText, wide ? 40 : 31, state.broken ? "bad" : "")
+      }</g
     >
   `;
 }
@@ -355,9 +358,11 @@ function Node({ node, box, store, spots, view, say }) {
       </text>
       ${note && html`<text x=${center.x} y=${center.y + 14} class="mid axis">${note}</text>`}
     </g>
-    ${node.expires &&
-    store.clock !== undefined &&
-    html`<${Lifetime} ...${{ node, box, store, view, say }} />`}
+    ${
+      node.expires &&
+      store.clock !== undefined &&
+      html`<${Lifetime} ...${{ node, box, store, view, say }} />`
+    }
   `;
 }
 
@@ -481,14 +486,16 @@ function History({ store, spots, view, say }) {
   const titleWidth = widthOf(`${say("history")} ${say("ring")}`) + 12;
   return html`
     ${wide && html`<path class="capsule" d="${wire}m-7 -5l7 5l-7 5" />`}
-    ${wide &&
-    html`
-      <rect class="blank" x=${margin} y="4" width=${titleWidth} height="12" />
-      <text x=${margin + 6} y="14">
-        <tspan class="strong">${say("history")}</tspan>
-        <tspan dx="10" class="faint">${say("ring")}</tspan>
-      </text>
-    `}
+    ${
+      wide &&
+      html`
+        <rect class="blank" x=${margin} y="4" width=${titleWidth} height="12" />
+        <text x=${margin + 6} y="14">
+          <tspan class="strong">${say("history")}</tspan>
+          <tspan dx="10" class="faint">${say("ring")}</tspan>
+        </text>
+      `
+    }
     <g transform="translate(${margin} ${y})">
       ${places.map(place => html`<${SlotBox} ...${place} ...${{ store, spots, wide, say }} />`)}
     </g>
@@ -514,8 +521,10 @@ function SlotBox({ slot, x, width, gap, isRoomy, store, spots, wide, say }) {
       ${wide && html`<text x=${width / 2} y="-6" class="mid axis">${say("slot", slot.slot)}</text>`}
       <rect class="thin" width=${width} height=${height} rx="5" />
       ${slot.index && html`<${SlotEvent} ...${{ slot, width, height, store, spots, say }} />`}
-      ${pointers.length > 0 &&
-      html`<text y=${height + 16} class="soft" ...${motion}>${isRoomy && "↑ "}${caption}</text>`}
+      ${
+        pointers.length > 0 &&
+        html`<text y=${height + 16} class="soft" ...${motion}>${isRoomy && "↑ "}${caption}</text>`
+      }
     </g>
   `;
 }

@@ -244,23 +244,29 @@ function Lane({ store, log, firstLock, y, mark, view, say }) {
       <text x=${bar.x + 10} y=${y + 5}>lock=${lock.value} · ${say("expires", lock.expires)}</text>
     </g>
     ${sync && html`<${SyncTime} x=${view.secondX(sync.time)} ...${{ name, sync, bar, view }} />`}
-    ${clock &&
-    html`<${Clock} x=${view.secondX(clock)} y=${view.wide ? y + 36 : y} ...${{ store, say }} />`}
-    ${isRefused &&
-    html`<${Tag}
-      text=${`B\n${say("refused")}`}
-      ...${rival}
-      ...${thing(`refusal ${name}`, { from: log.at(-1).request })}
-    />`}
-    ${file &&
-    !isHeld &&
-    html`<${Tag}
-      text="lock=${file.value}"
-      look="harmed"
-      bad
-      ...${rival}
-      ...${thing("second lock", { from: log.at(-1).request })}
-    />`}
+    ${
+      clock &&
+      html`<${Clock} x=${view.secondX(clock)} y=${view.wide ? y + 36 : y} ...${{ store, say }} />`
+    }
+    ${
+      isRefused &&
+      html`<${Tag}
+        text=${`B\n${say("refused")}`}
+        ...${rival}
+        ...${thing(`refusal ${name}`, { from: log.at(-1).request })}
+      />`
+    }
+    ${
+      file &&
+      !isHeld &&
+      html`<${Tag}
+        text="lock=${file.value}"
+        look="harmed"
+        bad
+        ...${rival}
+        ...${thing("second lock", { from: log.at(-1).request })}
+      />`
+    }
   `;
 }
 
@@ -268,8 +274,10 @@ function SyncTime({ name, sync, x, bar, view }) {
   return html`
     <g ...${thing(`${name} ${sync.request}`, { from: sync.request })}>
       <path class="commit" d="M${x} ${bar.y - 4}v${bar.height + 6}" />
-      ${view.wide &&
-      html`<text x=${x} y=${bar.y - 10} class="mid strong clear">${sync.request}</text>`}
+      ${
+        view.wide &&
+        html`<text x=${x} y=${bar.y - 10} class="mid strong clear">${sync.request}</text>`
+      }
     </g>
   `;
 }

@@ -173,8 +173,10 @@ function HistoryRow({ state, before, isMarked, view, say }) {
   return html`
     <${RowName} y=${y} name=${say("history")} note=${source} view=${view} />
     ${state.history?.map(drawEvent)}
-    ${compaction &&
-    html`<text x=${view.left} y=${view.axisY + 16} class="axis">${compaction}</text>`}
+    ${
+      compaction &&
+      html`<text x=${view.left} y=${view.axisY + 16} class="axis">${compaction}</text>`
+    }
   `;
 }
 
@@ -229,11 +231,13 @@ function Watchers({ state, watchers, earlier, mark, view, say }) {
         <g transform="translate(${place.x} ${place.y})" ...${motion}>
           <circle class=${marked ? "marked" : "anchor"} r=${r + 5} />
           <${Disc} look="follower t0" r=${r - 1} text=${name} font="mono strong" />
-          ${note &&
-          html`
-            <text x=${noteX} y="-5" class="soft">watcher</text>
-            <text x=${noteX} y="15" class="soft watcher-group">${note}</text>
-          `}
+          ${
+            note &&
+            html`
+              <text x=${noteX} y="-5" class="soft">watcher</text>
+              <text x=${noteX} y="15" class="soft watcher-group">${note}</text>
+            `
+          }
         </g>
       </g>
     `;
@@ -291,10 +295,13 @@ function StreamRow({ state, watchers, earlier, isMarked, view, say }) {
   return html`
     <${RowName} ...${heading} ruled=${!view.roomy} view=${view} />
     ${view.roomy && html`<path class="grid" d="M0 ${y - view.halfRow}H${view.width}" />`}
-    ${view.roomy &&
-    html`<${Gauge} y=${y + 20} width=${view.left - 26} fraction=${state.bytes / state.limit} />`}
-    ${!state.bytes &&
-    html`<text x=${view.left + 2} y=${y + 5} class="faint">${say("empty")}</text>`}
+    ${
+      view.roomy &&
+      html`<${Gauge} y=${y + 20} width=${view.left - 26} fraction=${state.bytes / state.limit} />`
+    }
+    ${
+      !state.bytes && html`<text x=${view.left + 2} y=${y + 5} class="faint">${say("empty")}</text>`
+    }
     ${watchers.map(watcher => [drawWaiting(watcher), drawRefusal(watcher)])}
   `;
 }
@@ -373,11 +380,15 @@ function EventBox({ event, y, watcher, look, marked, fault, note, motion, view, 
       ${marked && !fault && html`<rect class="marked" ...${halo} />`}
       <g class=${classes(!rectClass && look, "t0")} ...${motion}>
         <rect class=${classes(rectClass)} width=${width} height=${height} rx="5" />
-        ${symbol === "lost"
-          ? html`<${Cross} ...${center} />`
-          : html`<text x=${center.x} y=${labelY} class=${labelLook}>${label}</text>`}
-        ${secondLine &&
-        html`<text x=${center.x} y=${center.y + 13} class=${secondLook}>${secondLine}</text>`}
+        ${
+          symbol === "lost"
+            ? html`<${Cross} ...${center} />`
+            : html`<text x=${center.x} y=${labelY} class=${labelLook}>${label}</text>`
+        }
+        ${
+          secondLine &&
+          html`<text x=${center.x} y=${center.y + 13} class=${secondLook}>${secondLine}</text>`
+        }
       </g>
     </g>
   `;

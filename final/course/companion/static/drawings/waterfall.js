@@ -253,21 +253,25 @@ function Data({ marks, state: { hops, at }, view, say }) {
   write.x = view.width - write.width / 2 - 8; // The write is still pending after the response.
 
   return html`
-    ${at >= proposed &&
-    html`
-      <g class="row-list">
-        <${Arrow} points=${mapping} />
-        ${item("list", proposed, key, at > applied ? "gone" : "value")}
-        <${Box} ...${channel} height=${height} />
-      </g>
-    `}
-    ${view.wide &&
-    html`<g class="apply-queue">
-      <text x=${slots[2].x - entry.width / 2 - 8} y=${entry.y + 4.5} class="end faint"
-        >applyQueue</text
-      >
-      ${slots.map(slot => html`<${Box} ...${slot} text="" />`)}
-    </g>`}
+    ${
+      at >= proposed &&
+      html`
+        <g class="row-list">
+          <${Arrow} points=${mapping} />
+          ${item("list", proposed, key, at > applied ? "gone" : "value")}
+          <${Box} ...${channel} height=${height} />
+        </g>
+      `
+    }
+    ${
+      view.wide &&
+      html`<g class="apply-queue">
+        <text x=${slots[2].x - entry.width / 2 - 8} y=${entry.y + 4.5} class="end faint"
+          >applyQueue</text
+        >
+        ${slots.map(slot => html`<${Box} ...${slot} text="" />`)}
+      </g>`
+    }
     ${at === queued && item("queue", queued, entry, "committed")}
     <g class="row-database">${item("database", stored, write, "memory")}</g>
   `;
@@ -374,8 +378,10 @@ function HopBox({ i, marked, marks, state: { request, hops, at }, view, say }) {
       ${isBroken && html`<${Cross} x=${width / 2 - 2} y=${-height / 2} />`}
       ${value && html`<text y=${valueY} class=${valueLook}>${value}</text>`}
       ${note && html`<text x=${width / 2 + 10} y="4.5" class="soft clear row-list">${note}</text>`}
-      ${contents &&
-      html`<text x=${width / 2} y=${height / 2 + 17} class="end strong clear">${contents}</text>`}
+      ${
+        contents &&
+        html`<text x=${width / 2} y=${height / 2 + 17} class="end strong clear">${contents}</text>`
+      }
     </g>
   `;
 }
@@ -388,9 +394,11 @@ function Caption({ state: { code, response, hops, at }, view, say }) {
   const y = bottom + 24;
   return html`
     <${Part} y=${y} name=${say(code ? "code" : "response")} rule=${bottom} width=${width} />
-    ${response
-      ? html`<text x=${left} y=${y} class="mono">${fit(response, width - left - 30)}</text>`
-      : html`<${CodeLink} code=${code} step=${hops[at].step} y=${y} view=${view} />`}
+    ${
+      response
+        ? html`<text x=${left} y=${y} class="mono">${fit(response, width - left - 30)}</text>`
+        : html`<${CodeLink} code=${code} step=${hops[at].step} y=${y} view=${view} />`
+    }
   `;
 }
 

@@ -60,12 +60,14 @@ function BurstRow({ burst, view, state, width, wide, isMarked, say }) {
         const shift = `translate(${(n * pitch) / perColumn})`;
         return html`<${Arrow} points=${[start, end]} look=${hue(term)} transform=${shift} />`;
       })}
-      ${requests > 0 &&
-      html`
-        <${Arrow} points=${[end, point(x + pitch - 4, senderY)]} reply />
-        <${Label} x=${x + pitch * 0.25} y=${middle - 12} look="mid mono clear" text="POST" />
-        <${Label} x=${x + pitch * 0.72} y=${middle + 12} look="mid mono soft clear" text="204" />
-      `}
+      ${
+        requests > 0 &&
+        html`
+          <${Arrow} points=${[end, point(x + pitch - 4, senderY)]} reply />
+          <${Label} x=${x + pitch * 0.25} y=${middle - 12} look="mid mono clear" text="POST" />
+          <${Label} x=${x + pitch * 0.72} y=${middle + 12} look="mid mono soft clear" text="204" />
+        `
+      }
       <${Chip}
         name=${burst === state && `entry ${index}`}
         route=${route}
@@ -88,18 +90,20 @@ function BurstRow({ burst, view, state, width, wide, isMarked, say }) {
       text=${say("requests", count, requests)}
       marked=${isMarked(channel)}
     />
-    ${requests === 0 &&
-    html`
-      <rect
-        class="behind"
-        x=${left}
-        y=${senderY}
-        width=${width - left}
-        height=${receiverY - senderY}
-      />
-      <${Arrow} points=${vertical(left - 8, receiverY, senderY)} />
-      <${Label} x=${left - 14} y=${middle} look="end mono" text="GET" />
-    `}
+    ${
+      requests === 0 &&
+      html`
+        <rect
+          class="behind"
+          x=${left}
+          y=${senderY}
+          width=${width - left}
+          height=${receiverY - senderY}
+        />
+        <${Arrow} points=${vertical(left - 8, receiverY, senderY)} />
+        <${Label} x=${left - 14} y=${middle} look="end mono" text="GET" />
+      `
+    }
     ${drawLane(burst.from, senderY)} ${drawLane(burst.to, receiverY)}
     ${range(0, columns).map(drawColumn)}
     <${Label}
@@ -171,11 +175,13 @@ export function Race(props) {
       turn=${arrived && large.count}
       wide=${wide}
     />
-    ${!isShared &&
-    html`
-      ${drawStream(heartbeat, heartbeatY)}
-      <${Message} message=${heartbeat} route=${heartbeatRoute} wide=${wide} />
-    `}
+    ${
+      !isShared &&
+      html`
+        ${drawStream(heartbeat, heartbeatY)}
+        <${Message} message=${heartbeat} route=${heartbeatRoute} wide=${wide} />
+      `
+    }
   `;
 }
 

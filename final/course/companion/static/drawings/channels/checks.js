@@ -82,21 +82,23 @@ function Gate({ state, frames, step, name, i, view, wide, isMarked, say }) {
       y =>
         html`<g class=${look}><rect x=${x - 4} y=${y} width="8" height=${doorHeight} rx="2" /></g>`,
     )}
-    ${(wide || isAtFault) &&
-    html`
-      <${Label}
-        x=${x}
-        y=${gateTop - 31}
-        look=${i <= reached ? "mid strong" : "mid faint"}
-        text=${say(name)}
-      />
-      <${Label}
-        x=${x}
-        y=${gateTop - 13}
-        look=${isAtFault ? "mid mono bad" : "mid mono soft"}
-        text=${i <= reached && values[name]}
-      />
-    `}
+    ${
+      (wide || isAtFault) &&
+      html`
+        <${Label}
+          x=${x}
+          y=${gateTop - 31}
+          look=${i <= reached ? "mid strong" : "mid faint"}
+          text=${say(name)}
+        />
+        <${Label}
+          x=${x}
+          y=${gateTop - 13}
+          look=${isAtFault ? "mid mono bad" : "mid mono soft"}
+          text=${i <= reached && values[name]}
+        />
+      `
+    }
   `;
 }
 
@@ -161,16 +163,18 @@ function Exchange({ state, history, view, step, width, wide, say }) {
       <rect ...${around(x, sender.y, 26, 18)} rx="2" />
       <path class="message" d="M${x - 12} ${sender.y - 8}l12 9l12 -9" />
     </g>
-    ${state.response
-      ? html` <${Arrow} points=${back} look=${look} reply />
-          <${Chip}
-            name="response ${step}"
-            route=${horizontal(responseY, responseStartX, responseX)}
-            text=${response}
-            look="disk ${look}"
-            turn=${2}
-          />`
-      : html`<${Label} y=${responseY} look="soft" text=${response} />`}
+    ${
+      state.response
+        ? html` <${Arrow} points=${back} look=${look} reply />
+            <${Chip}
+              name="response ${step}"
+              route=${horizontal(responseY, responseStartX, responseX)}
+              text=${response}
+              look="disk ${look}"
+              turn=${2}
+            />`
+        : html`<${Label} y=${responseY} look="soft" text=${response} />`
+    }
   `;
 }
 
@@ -193,14 +197,18 @@ function Requests({ state, frames, view, width, height, wide, go }) {
       <g ...${pressable(hasLabels ? undefined : request, () => go(frames.indexOf(frame)))}>
         <rect class="reach" y=${y - pitch / 2} width=${width} height=${pitch} />
         <path class=${isCurrent ? "drawn" : "thin"} d="M${left} ${y}H${x}" />
-        ${isRefused(frame.state)
-          ? html`<${Cross} x=${x} y=${y} r=${4} />`
-          : html`<circle cx=${x} cy=${y} r="4" />`}
-        ${hasLabels &&
-        html`
-          <${Label} y=${y} look=${textLook} text=${request} />
-          <${Label} x=${x + 10} y=${y} look=${textLook} text=${parseInt(response)} />
-        `}
+        ${
+          isRefused(frame.state)
+            ? html`<${Cross} x=${x} y=${y} r=${4} />`
+            : html`<circle cx=${x} cy=${y} r="4" />`
+        }
+        ${
+          hasLabels &&
+          html`
+            <${Label} y=${y} look=${textLook} text=${request} />
+            <${Label} x=${x + 10} y=${y} look=${textLook} text=${parseInt(response)} />
+          `
+        }
       </g>
     `;
   });
@@ -251,13 +259,19 @@ function Streams({ state, history, messages, view, height, wide, say }) {
         look=${isOpen ? "strong" : "soft"}
         text=${say(isOpen ? "endless" : "ended")}
       />
-      ${isOpen &&
-      html`<${Arrow}
-        points=${[point(right, view.responseY), route[1], point(left + 4, y)]}
-        reply
-      />`}
-      ${isOpen &&
-      messages.map(message => html`<${Message} turn=${3} marked ...${{ message, route, wide }} />`)}
+      ${
+        isOpen &&
+        html`<${Arrow}
+          points=${[point(right, view.responseY), route[1], point(left + 4, y)]}
+          reply
+        />`
+      }
+      ${
+        isOpen &&
+        messages.map(
+          message => html`<${Message} turn=${3} marked ...${{ message, route, wide }} />`,
+        )
+      }
     `;
   });
 }
@@ -294,21 +308,23 @@ function Disk({ state, history, view, width, height, wide, say }) {
         motion=${thing(`file ${index}`, { grows: "right", turn: 1 })}
         ...${box}
       />
-      ${isKnown
-        ? html` <${Arrow} points=${delivery} />
-            <${Chip}
-              name="known ${index}"
-              route=${[delivery[0], point(raftX, y)]}
-              text="MsgSnap ${index}"
-              look="disk t0"
-              turn=${1}
+      ${
+        isKnown
+          ? html` <${Arrow} points=${delivery} />
+              <${Chip}
+                name="known ${index}"
+                route=${[delivery[0], point(raftX, y)]}
+                text="MsgSnap ${index}"
+                look="disk t0"
+                turn=${1}
+              />`
+          : html`<${Label}
+              x=${raftX}
+              y=${y}
+              look=${snapshot.broken ? "mid strong bad" : "mid soft"}
+              text=${say("uninformed")}
             />`
-        : html`<${Label}
-            x=${raftX}
-            y=${y}
-            look=${snapshot.broken ? "mid strong bad" : "mid soft"}
-            text=${say("uninformed")}
-          />`}
+      }
       ${snapshot.broken && html`<${Cross} x=${(disk.width + raft.x) / 2} y=${y} r=${8} />`}
     `;
   }

@@ -46,29 +46,35 @@ export function Dialing(props) {
   return html`
     <g data-backdrop=${view.end} />
     ${opened.map(drawStream)}
-    ${!view.hasChart &&
-    opened.length > 0 &&
-    html`<${Label}
-      x=${x((opened[0].seconds + view.end) / 2)}
-      y=${view.middle}
-      look="mid"
-      text="stream"
-    />`}
+    ${
+      !view.hasChart &&
+      opened.length > 0 &&
+      html`<${Label}
+        x=${x((opened[0].seconds + view.end) / 2)}
+        y=${view.middle}
+        look="mid"
+        text="stream"
+      />`
+    }
     ${drawLane(state.from, writerY)} ${drawLane(state.to, readerY)}
     ${requests.map((request, i) => html`<${Request} ...${shared} ...${{ request, i }} />`)}
     ${writes.map(write => html`<${Write} ...${shared} seconds=${write.seconds} />`)}
-    ${writes.length > 0 &&
-    html`<${Label} x=${x(11)} y=${writerY - 16} look="mid soft" text=${say("link")} />`}
-    ${state.cut &&
-    html`
-      <path class="broken" d="M${x(cutAt)} ${view.middle}H${x(view.end)}" />
-      <${Label}
-        x=${x(view.end)}
-        y=${view.middle + 16}
-        look="end strong bad clear"
-        text=${say("severed")}
-      />
-    `}
+    ${
+      writes.length > 0 &&
+      html`<${Label} x=${x(11)} y=${writerY - 16} look="mid soft" text=${say("link")} />`
+    }
+    ${
+      state.cut &&
+      html`
+        <path class="broken" d="M${x(cutAt)} ${view.middle}H${x(view.end)}" />
+        <${Label}
+          x=${x(view.end)}
+          y=${view.middle + 16}
+          look="end strong bad clear"
+          text=${say("severed")}
+        />
+      `
+    }
     ${view.hasChart && html`<${Silence} ...${shared} />`}
     <${TimeAxis} x=${x} y=${view.axisY} end=${view.end} interval=${view.hasChart ? 5 : 1} />
   `;
@@ -118,16 +124,18 @@ function Request({ request, i, requests, opened, view, isMarked }) {
       })}
     >
       <${Arrow} ...${{ points, look }} />
-      ${labeled.includes(request) &&
-      html`
-        <${Chip}
-          route=${[point(x, view.writerY - 18)]}
-          text=${String(status)}
-          look="disk ${look}"
-          marked=${marked}
-        />
-        <${Label} x=${x} y=${view.readerY + 14} look="mid mono" text="GET" />
-      `}
+      ${
+        labeled.includes(request) &&
+        html`
+          <${Chip}
+            route=${[point(x, view.writerY - 18)]}
+            text=${String(status)}
+            look="disk ${look}"
+            marked=${marked}
+          />
+          <${Label} x=${x} y=${view.readerY + 14} look="mid mono" text="GET" />
+        `
+      }
     </g>
   `;
 }

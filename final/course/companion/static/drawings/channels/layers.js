@@ -156,18 +156,22 @@ function Network({ state, view, width, wide, isMarked, say }) {
 
   return html`
     ${Object.entries(channelY).map(drawChannel)}
-    ${asks &&
-    html`
-      <g ...${thing("request", { grows })}><${Arrow} points=${request} /></g>
-      <${Label}
-        x=${x}
-        y=${transportTop - 14}
-        look="mid mono"
-        text=${wide ? `GET /raft/stream/…/${state.to.id}` : "GET"}
-      />
-      ${isRefused &&
-      html`<${Label} x=${x} y=${transportTop - 34} look="mid bad" text="✕ ${say("refused")}" />`}
-    `}
+    ${
+      asks &&
+      html`
+        <g ...${thing("request", { grows })}><${Arrow} points=${request} /></g>
+        <${Label}
+          x=${x}
+          y=${transportTop - 14}
+          look="mid mono"
+          text=${wide ? `GET /raft/stream/…/${state.to.id}` : "GET"}
+        />
+        ${
+          isRefused &&
+          html`<${Label} x=${x} y=${transportTop - 34} look="mid bad" text="✕ ${say("refused")}" />`
+        }
+      `
+    }
   `;
 }
 
@@ -201,13 +205,15 @@ function Journey({ state, message, view, width, wide, isMarked, say }) {
     <${Arrow} points=${points} look=${hue(message.term)} />
     ${drawMethod(sender, "Send")} ${hasArrived && drawMethod(receiver, "Process")}
     ${!hasArrived && hasChannel && html`<${Cross} x=${receiver.inner} y=${y} r=${7} />`}
-    ${!hasChannel &&
-    html`<${Label}
-      x=${sender.center}
-      y=${y - 23}
-      look="mid strong bad"
-      text="✕ ${say("dropped")}"
-    />`}
+    ${
+      !hasChannel &&
+      html`<${Label}
+        x=${sender.center}
+        y=${y - 23}
+        look="mid strong bad"
+        text="✕ ${say("dropped")}"
+      />`
+    }
     <${Message} ...${{ message, route, marked, wide }} />
   `;
 }

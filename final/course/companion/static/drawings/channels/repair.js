@@ -62,9 +62,11 @@ function Log({ state, history, log, row, view, width, wide, isMarked, say }) {
     const motion = thing(`entry ${index} of ${log.name}`, isLeader ? { grows: "right" } : arrival);
     return html`
       ${highlight}
-      ${!isLeader &&
-      index > oldLength &&
-      html`<${Arrow} points=${[start, point(x(index), y - edge)]} look=${hue(term)} />`}
+      ${
+        !isLeader &&
+        index > oldLength &&
+        html`<${Arrow} points=${[start, point(x(index), y - edge)]} look=${hue(term)} />`
+      }
       <g class="${index <= log.commit ? "committed" : "disk"} ${hue(term)}" ...${motion}>
         <rect rx="5" ...${box} />
         <${Label} x=${x(index)} y=${wide ? y - 8 : y} look="mid strong" text="${index}/t${term}" />
@@ -77,12 +79,14 @@ function Log({ state, history, log, row, view, width, wide, isMarked, say }) {
     <${Label} y=${y} look="strong" text="S${log.name}" />
     <${Label} y=${y + 17} look="soft" text=${isLeader && say("leader")} />
     ${state.details[0].entries.map(drawEntry)}
-    ${isBehind &&
-    html`<${Label}
-      x=${width - 6}
-      y=${y + size.height / 2 + 20}
-      look="end"
-      text=${say("progress", log.sent, log.match)}
-    />`}
+    ${
+      isBehind &&
+      html`<${Label}
+        x=${width - 6}
+        y=${y + size.height / 2 + 20}
+        look="end"
+        text=${say("progress", log.sent, log.match)}
+      />`
+    }
   `;
 }

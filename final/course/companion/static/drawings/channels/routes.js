@@ -83,14 +83,16 @@ function Channel({ state, channel, y, view, width, wide, isMarked, say }) {
       look=${closed ? "mid faint" : "mid strong"}
       text=${name}
     />
-    ${wide &&
-    html`
-      <g class="code-names">
-        <${Label} x=${view.queue.right} y=${y - 22} look="end mono soft" text=${channel.sender} />
-        <${Label} x=${view.receiverX} y=${y - 22} look="mid mono soft" text=${channel.receiver} />
-      </g>
-      <${Label} x=${wireX} y=${y + 21} look="mid axis" text=${showsNote && note} />
-    `}
+    ${
+      wide &&
+      html`
+        <g class="code-names">
+          <${Label} x=${view.queue.right} y=${y - 22} look="end mono soft" text=${channel.sender} />
+          <${Label} x=${view.receiverX} y=${y - 22} look="mid mono soft" text=${channel.receiver} />
+        </g>
+        <${Label} x=${wireX} y=${y + 21} look="mid axis" text=${showsNote && note} />
+      `
+    }
   `;
 }
 
@@ -126,8 +128,10 @@ function Traffic(props) {
   ];
   return html`
     <g data-channel=${channel.name}>
-      ${trail &&
-      html`<${Arrow} points=${trail} look=${isHarmful(own[0]) ? "failing" : hue(own[0].term)} />`}
+      ${
+        trail &&
+        html`<${Arrow} points=${trail} look=${isHarmful(own[0]) ? "failing" : hue(own[0].term)} />`
+      }
       <g class="queues">
         <${Queue} ...${props} length=${waiting ? waiting.count - 1 : 0} term=${waiting?.term} />
       </g>
@@ -152,13 +156,15 @@ function Queue({ channel, length, term, y, view, wide, say }) {
   const count = length.toLocaleString("en");
   return html`
     ${range(0, channel.slots).map(drawSlot)}
-    ${length > 0 &&
-    html`<${Label}
-      x=${right}
-      y=${y + 21}
-      look="end strong"
-      text=${wide ? say("queue", count) : count}
-    />`}
+    ${
+      length > 0 &&
+      html`<${Label}
+        x=${right}
+        y=${y + 21}
+        look="end strong"
+        text=${wide ? say("queue", count) : count}
+      />`
+    }
   `;
 }
 

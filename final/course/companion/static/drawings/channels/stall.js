@@ -57,9 +57,9 @@ export function Stall(props) {
       x=${view.x(0)}
       y=${view.heldY + (hasArrived ? 0 : 24)}
       look="strong clear"
-      text=${hasArrived
-        ? say("late", receivedBy(stalled))
-        : say(held > 0 ? "held" : "unsent", held)}
+      text=${
+        hasArrived ? say("late", receivedBy(stalled)) : say(held > 0 ? "held" : "unsent", held)
+      }
     />
     <${Label}
       x=${view.x(0)}
@@ -68,18 +68,20 @@ export function Stall(props) {
       text=${isUp && now > 0 && say("heard", receivedBy(healthy))}
     />
     ${state.details.map((samples, i) => html`<${Lane} ...${{ samples, i, view, say }} />`)}
-    ${hasArrived &&
-    html`
-      <g ...${thing("reply", { grows: "up", turn: 1 })}>
-        <${Arrow} points=${reply} look=${isDeposed ? "failing" : look} reply />
-      </g>
-      <${Label}
-        x=${nowX + 8}
-        y=${(leaderY + stalledY) / 2}
-        look=${isDeposed ? "strong bad" : "strong"}
-        text=${say("reply", stalled.at(-1).term)}
-      />
-    `}
+    ${
+      hasArrived &&
+      html`
+        <g ...${thing("reply", { grows: "up", turn: 1 })}>
+          <${Arrow} points=${reply} look=${isDeposed ? "failing" : look} reply />
+        </g>
+        <${Label}
+          x=${nowX + 8}
+          y=${(leaderY + stalledY) / 2}
+          look=${isDeposed ? "strong bad" : "strong"}
+          text=${say("reply", stalled.at(-1).term)}
+        />
+      `
+    }
     <${TimeAxis}
       x=${seconds => view.x(seconds * ticksPerSecond)}
       y=${view.axisY}
@@ -122,11 +124,13 @@ function Lane({ samples, i, view, say }) {
 
   return html`
     ${role !== "down" && samples.slice(0, -1).map(drawTick)}
-    ${timeoutTick > 0 &&
-    html`
-      <path class="drawn" d="M${view.x(timeoutTick)} ${y}v-22" />
-      <${Label} x=${view.x(timeoutTick)} y=${y - 34} look="mid" text=${say("election")} />
-    `}
+    ${
+      timeoutTick > 0 &&
+      html`
+        <path class="drawn" d="M${view.x(timeoutTick)} ${y}v-22" />
+        <${Label} x=${view.x(timeoutTick)} y=${y - 34} look="mid" text=${say("election")} />
+      `
+    }
     <${Disc}
       look="${role.replace("pre-", "")} ${hue(term)}"
       r=${view.radius}

@@ -38,18 +38,20 @@ export function Transfer(props) {
         look="mid soft"
         text=${wide ? "message stream" : "stream"}
       />
-      ${heartbeat &&
-      html`
-        <${Arrow}
-          points=${horizontal(streamY, senderX, receiverX - 54)}
-          look=${hue(heartbeat.term)}
-        />
-        <${Message}
-          message=${heartbeat}
-          route=${horizontal(streamY, senderX, receiverX)}
-          wide=${wide}
-        />
-      `}
+      ${
+        heartbeat &&
+        html`
+          <${Arrow}
+            points=${horizontal(streamY, senderX, receiverX - 54)}
+            look=${hue(heartbeat.term)}
+          />
+          <${Message}
+            message=${heartbeat}
+            route=${horizontal(streamY, senderX, receiverX)}
+            wide=${wide}
+          />
+        `
+      }
     </g>
     <${Pipe} ...${wire} y=${postY} height=${36} marked=${isMarked("snapshot")} />
     <${Arrow}
@@ -68,8 +70,10 @@ export function Transfer(props) {
       look=${hasFailed ? "mid strong bad" : "mid soft"}
       text=${outcome}
     />
-    ${state.seconds >= 1 &&
-    html`<${Label} x=${x} y=${postY + 58} look="mid headline" text="${state.seconds} s" />`}
+    ${
+      state.seconds >= 1 &&
+      html`<${Label} x=${x} y=${postY + 58} look="mid headline" text="${state.seconds} s" />`
+    }
     <${Files} ...${props} ...${{ view, snapshot }} />
     <${Calls} ...${props} view=${view} own=${state.to} x=${receiverX} turn=${sliceCount} />
     <${Calls} ...${props} view=${view} own=${state.from} x=${senderX} turn=${sliceCount + 1} />
@@ -149,13 +153,15 @@ function Files({ state, snapshot, view, say }) {
     ${drawFile(senderX, "database", size, "thin")}
     ${drawFile(receiverX, titles[snapshot.fate], received, state.broken ? "broken" : "thin")}
     ${range(0, sliceCount).map(drawSlice)}
-    ${isShort &&
-    html`<${Label}
-      x=${state.broken ? receiverX : senderX}
-      y=${gapY}
-      look="mid bad clear"
-      text=${say("missing", size - received)}
-    />`}
+    ${
+      isShort &&
+      html`<${Label}
+        x=${state.broken ? receiverX : senderX}
+        y=${gapY}
+        look="mid bad clear"
+        text=${say("missing", size - received)}
+      />`
+    }
   `;
 }
 

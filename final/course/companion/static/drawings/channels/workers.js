@@ -36,28 +36,32 @@ export function Workers(props) {
       text=${wide && "urlPicker"}
     />
     <circle cx=${view.picker.x} cy=${view.picker.y} r="5" />
-    ${dropped &&
-    html`
-      <${Message}
-        message=${dropped}
-        route=${[view.entrance, view.floor]}
-        marked=${isMarked("dropped")}
-        turn=${2}
-        wide=${wide}
-      />
-      <${Label}
-        x=${view.floor.x}
-        y=${view.floor.y - 22}
-        look="mid strong bad"
-        text="✕ ${say("dropped")}"
-      />
-    `}
-    ${call &&
-    html`<${Call}
-      route=${[view.picker, view.report]}
-      marked=${isMarked("calls 1")}
-      ...${{ call, step, wide }}
-    />`}
+    ${
+      dropped &&
+      html`
+        <${Message}
+          message=${dropped}
+          route=${[view.entrance, view.floor]}
+          marked=${isMarked("dropped")}
+          turn=${2}
+          wide=${wide}
+        />
+        <${Label}
+          x=${view.floor.x}
+          y=${view.floor.y - 22}
+          look="mid strong bad"
+          text="✕ ${say("dropped")}"
+        />
+      `
+    }
+    ${
+      call &&
+      html`<${Call}
+        route=${[view.picker, view.report]}
+        marked=${isMarked("calls 1")}
+        ...${{ call, step, wide }}
+      />`
+    }
   `;
 }
 
@@ -134,13 +138,15 @@ function Worker({ i, waiting, view, wide, isMarked, say }) {
       ...${around(x, y, width, height)}
     />
     <${Label} x=${x} y=${y - 14} look="mid soft" text=${wide && `goroutine ${i + 1}`} />
-    ${message
-      ? html`<${Message}
-          message=${message}
-          route=${[view.entrance, view.exit, place]}
-          wide=${wide}
-        />`
-      : html`<${Label} ...${place} look="mid faint" text=${say("idle")} />`}
+    ${
+      message
+        ? html`<${Message}
+            message=${message}
+            route=${[view.entrance, view.exit, place]}
+            wide=${wide}
+          />`
+        : html`<${Label} ...${place} look="mid faint" text=${say("idle")} />`
+    }
   `;
 }
 
@@ -174,16 +180,20 @@ function Host({ state, history, host, box, isPicked, waiting, view, wide, isMark
   return html`
     <${Member} id=${host.match(/\d/)[0]} ...${box} />
     <${Label} x=${x} y=${box.y + 38} look="mid mono soft" text=${wide && host} />
-    ${isPicked
-      ? html`<${Arrow} points=${line} look=${isRefused ? "failing" : "t0"} />`
-      : html`<path class="ahead" d=${pathThrough(line)} />`}
-    ${isPicked &&
-    state.response &&
-    html`<${Chip}
-      route=${[halfway]}
-      text=${wide ? `POST → ${state.response}` : state.response}
-      marked=${isMarked("wire")}
-    />`}
+    ${
+      isPicked
+        ? html`<${Arrow} points=${line} look=${isRefused ? "failing" : "t0"} />`
+        : html`<path class="ahead" d=${pathThrough(line)} />`
+    }
+    ${
+      isPicked &&
+      state.response &&
+      html`<${Chip}
+        route=${[halfway]}
+        text=${wide ? `POST → ${state.response}` : state.response}
+        marked=${isMarked("wire")}
+      />`
+    }
     ${received.map(drawMessage)}
   `;
 }

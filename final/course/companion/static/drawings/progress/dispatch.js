@@ -158,16 +158,21 @@ function State({ role, i, view, node, before, say }) {
   return html`
     <rect class="behind" ...${box} />
     <${Label} x=${view.x(i)} y=${box.y + 13} look="mid strong" text=${roleNames[role]} />
-    ${i > 0 &&
-    html`
-      <${Arrow} points=${horizontal(y, box.x - view.gap, box.x)} opacity=${isEntered ? 1 : 0.25} />
-      <${Label}
-        x=${box.x - view.gap / 2}
-        y=${y - 14}
-        look=${isEntered ? "mid strong" : "mid faint"}
-        text=${cause}
-      />
-    `}
+    ${
+      i > 0 &&
+      html`
+        <${Arrow}
+          points=${horizontal(y, box.x - view.gap, box.x)}
+          opacity=${isEntered ? 1 : 0.25}
+        />
+        <${Label}
+          x=${box.x - view.gap / 2}
+          y=${y - 14}
+          look=${isEntered ? "mid strong" : "mid faint"}
+          text=${cause}
+        />
+      `
+    }
   `;
 }
 
@@ -233,12 +238,14 @@ function Result({ state, previous, step, view, width, node, before, marks, say }
   return html`
     <path class="grid" d="M0 ${y.fields - 19}H${width}" />
     ${Object.entries(fieldsOf(node)).map(drawField)} ${sent.map(drawMessage)}
-    ${state.input &&
-    sent.length === 0 &&
-    html`<${Chip}
-      route=${[point(view.x(1), y.sends)]}
-      text=${say("nothing")}
-      marked=${marks.has("result")}
-    />`}
+    ${
+      state.input &&
+      sent.length === 0 &&
+      html`<${Chip}
+        route=${[point(view.x(1), y.sends)]}
+        text=${say("nothing")}
+        marked=${marks.has("result")}
+      />`
+    }
   `;
 }

@@ -190,13 +190,15 @@ function Flights({ flights, step, view, marks, say }) {
     return html`
       <g ...${thing(`${key} ${fate}`, { grows: "right", turn })}>
         <title>${line}</title>
-        ${isMarked(flight) &&
-        html`<path
-          class="pointer noticed"
-          stroke-width="8"
-          opacity="0.5"
-          d=${pathThrough(points)}
-        />`}
+        ${
+          isMarked(flight) &&
+          html`<path
+            class="pointer noticed"
+            stroke-width="8"
+            opacity="0.5"
+            d=${pathThrough(points)}
+          />`
+        }
         <${Arrow} look=${hue(term)} ...${{ points, reply }} />
         ${fate === "lost" && html`<${Cross} ...${points[1]} r=${6} />`}
       </g>
