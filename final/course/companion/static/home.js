@@ -287,11 +287,11 @@ function Terminal({ box }) {
     perform(send);
   }
 
-  const style = { left: box.left, top: box.top, width: box.width, height: box.height };
+  const [left, top, width, height] = [box.left, box.top, box.width, box.height].map(n => n + "px");
   const isReading = state.sentence === "reading" || state.sentence === "checking";
   return html`
     <form
-      style=${style}
+      style=${{ left, top, width, height }}
       hidden=${isReading}
       onsubmit=${submit}
       onKeyDownCapture=${leaveToInputMethod}
