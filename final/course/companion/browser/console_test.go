@@ -151,6 +151,20 @@ func arrowKeysRecallCommands(t *testing.T, b *liveTab) {
 	assert.Contains(t, b.lastResult().Text, `There is no request "draft"`)
 }
 
+// sendPassesTheFocusToThePrompt presses Send, which is disabled until the response arrives. After a click or a tap,
+// the prompt must not get the focus, because a phone would then cover the response with its keyboard.
+func sendPassesTheFocusToThePrompt(t *testing.T, b *liveTab) {
+	const isAtPrompt = `document.activeElement === $(".console input")`
+	b.click(".console form button")
+	b.waitFor(`%s.length === 1 && !$(".console form button").disabled`, results)
+	assert.False(t, eval[bool](b.tab, isAtPrompt), "after a click")
+
+	b.click(".console input")
+	b.press("get greeting" + kb.Tab + kb.Enter)
+	b.waitFor(`%s.length === 2`, results)
+	assert.True(t, eval[bool](b.tab, isAtPrompt), "after Enter")
+}
+
 // startExperiment starts an experiment, and returns the name of the member that it is about.
 func (b *liveTab) startExperiment(name string) string {
 	b.t.Helper()

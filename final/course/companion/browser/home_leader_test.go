@@ -9,7 +9,6 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/chromedp/kb"
 	"github.com/stretchr/testify/assert"
 
@@ -175,9 +174,7 @@ func TestTheFocusMovesToTheNextControlOfTheMap(t *testing.T) {
 		}
 
 		// An Enter that is still held down must not walk back again.
-		command(b, input.DispatchKeyEvent, input.DispatchKeyEventParams{
-			Type: "keyDown", Key: "Enter", Text: "\r", WindowsVirtualKeyCode: 13, AutoRepeat: new(true),
-		})
+		b.repeatEnter()
 		assert.Contains(t, b.text(".sentence"), "etcd says OK")
 	})
 

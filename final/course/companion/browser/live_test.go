@@ -139,6 +139,7 @@ func TestTheLiveCluster(t *testing.T) {
 		{"leases", aLeaseOwnsAKey},
 		{"watches", watchesStreamUntilTheyAreStopped},
 		{"the arrow keys recall commands", arrowKeysRecallCommands},
+		{"Send passes the focus to the prompt", sendPassesTheFocusToThePrompt},
 		{"heartbeats travel", heartbeatsTravel},
 		{"ten tabs", tenTabsShowTheCluster},
 		{"the server goes and comes back", theServerGoesAndComesBack},

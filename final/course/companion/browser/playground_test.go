@@ -47,6 +47,25 @@ func TestThePlaygroundKeepsRunningDuringActions(t *testing.T) {
 	b.waitFor(`$(".acts dl")?.textContent.includes("Datax=1")`) // This is the label "Data" and the value "x=1".
 }
 
+// Restart and Undo become disabled when there is nothing left to restart or to undo.
+func TestTheFocusMovesToTheNextControlOfThePlayground(t *testing.T) {
+	b := newTab(t, pages)
+	for button, next := range map[string]string{"restart": "wall", "undo": "reset"} {
+		b.open("/en/playground")
+		b.click("#crash")
+		b.waitFor(`!$("#restart").disabled`)
+		eval[any](b, `$("#`+button+`").focus()`)
+		b.press(kb.Enter)
+		b.waitFor(`$("#%s").disabled`, button)
+		assert.Equal(t, next, eval[string](b, `document.activeElement.id`), "after %s", button)
+
+		// An Enter that is still held down must not press the next button too.
+		eval[any](b, `addEventListener("click", () => window.wasClicked = true, true)`)
+		b.repeatEnter()
+		assert.False(t, eval[bool](b, `"wasClicked" in window`), "after %s", button)
+	}
+}
+
 func TestAMovingMessageCanBeDelayedAndDropped(t *testing.T) {
 	b := newTab(t, pages)
 	b.openRunning("")

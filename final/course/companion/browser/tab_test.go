@@ -237,6 +237,14 @@ func (b *tab) press(keys string) {
 	}
 }
 
+// repeatEnter sends the event that a keyboard repeats while Enter is being held down.
+func (b *tab) repeatEnter() {
+	b.t.Helper()
+	command(b, input.DispatchKeyEvent, input.DispatchKeyEventParams{
+		Type: "keyDown", Key: "Enter", Text: "\r", WindowsVirtualKeyCode: 13, AutoRepeat: new(true),
+	})
+}
+
 // click waits until the first element that matches a selector is visible, and clicks its center with the
 // mouse.
 func (b *tab) click(selector string) {

@@ -7,7 +7,7 @@ import { html, useLayoutEffect, useRef } from "./vendor/preact-htm.js";
 import { classes, range } from "./draw.js";
 import { headingOf, labelOf, nodesOf, obstacleTo, verbOf } from "./gametext.js";
 import { levels, playground, say } from "./gametext.js";
-import { $ } from "./page.js";
+import { $, passFocus } from "./page.js";
 import { Key } from "./raftpane.js";
 import { nameOf } from "./raftrun.js";
 import { Stage } from "./raftstage.js";
@@ -27,9 +27,8 @@ function harmCue({ logs, lost, read }) {
 // restoreFocus moves the focus to the primary button or to a legal move, if the button that had the
 // focus has been removed or disabled.
 function restoreFocus() {
-  const isLost = document.activeElement.matches("body, :disabled");
-  if (!isLost || !navigator.userActivation?.hasBeenActive) return;
-  $(".board .primary, .moves [aria-disabled=false]")?.focus({ preventScroll: true });
+  if (!navigator.userActivation?.hasBeenActive) return;
+  passFocus("body, :disabled", $(".board .primary, .moves [aria-disabled=false]"));
 }
 
 export function Game(props) {

@@ -5,7 +5,7 @@
 // and motion.js animates each change.
 
 import { html, render } from "./vendor/preact-htm.js";
-import { $, recall } from "./page.js";
+import { $, passFocus, recall } from "./page.js";
 import { Sized } from "./draw.js";
 import { recordedCluster, runningCluster } from "./home-cluster.js";
 import { layout } from "./home-layout.js";
@@ -61,10 +61,8 @@ function set(change) {
   render(html`<${Welcome} />`, $("#welcome"));
   if (!focused) return;
 
-  if (!focused.isConnected || focused.matches(change.sentence ? ":disabled, h2" : ":disabled")) {
-    const next = $(".stepper :enabled") ?? $(".narration :is(a, button)") ?? $(".sentence");
-    next.focus({ preventScroll: true });
-  }
+  const next = $(".stepper :enabled") ?? $(".narration :is(a, button)") ?? $(".sentence");
+  passFocus(change.sentence ? "body, :disabled, h2" : "body, :disabled", next);
 }
 
 // show animates a change of the state, and then pauses so that the reader can read the new

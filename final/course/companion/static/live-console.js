@@ -10,6 +10,7 @@ import { html, useLayoutEffect, useRef } from "./vendor/preact-htm.js";
 import { ask, Refusal } from "./live-ask.js";
 import { leaveToInputMethod } from "./live-guards.js";
 import { messageOf, say } from "./live-parts.js";
+import { passFocus } from "./page.js";
 
 /**
  * @typedef {object} Line An item of the scrollback.
@@ -159,6 +160,10 @@ function Prompt({ input, state, change }) {
 
   // The arrow keys move through the earlier commands. Position 0 is the line that was being typed.
   const recall = useRef({ position: 0, draft: "" }).current;
+
+  // Send is disabled while a command runs. After a tap, the focus does not move, because a phone
+  // would cover the response with its keyboard.
+  useLayoutEffect(() => passFocus(".console :disabled:focus-visible", input.current));
 
   function browseHistory(event) {
     const step = { ArrowUp: 1, ArrowDown: -1 }[event.key];

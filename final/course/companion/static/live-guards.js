@@ -1,5 +1,5 @@
-// This module keeps the map and the live page from acting on a click or a key that the reader has
-// not meant as a command.
+// This module keeps a page from acting on a click or a key that the reader has not meant as a
+// command.
 
 /**
  * ignoreRepeat drops the second click of a double click, and an Enter that is being held down.

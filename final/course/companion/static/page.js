@@ -13,6 +13,15 @@ export function element(tag, properties, ...children) {
   return created;
 }
 
+/**
+ * passFocus moves the focus to next if it is on an element that matches the selector lost.
+ *
+ * @type {(lost: string, next?: HTMLElement) => void}
+ */
+export function passFocus(lost, next) {
+  if (document.activeElement.matches(lost)) next?.focus({ preventScroll: true });
+}
+
 // isInView reports whether a line of code is unfolded, and within both its box and the window.
 export function isInView(line) {
   const box = (line.closest(".listings") ?? line.parentElement).getBoundingClientRect();

@@ -8,8 +8,9 @@
 
 import { html, useLayoutEffect, useState } from "./vendor/preact-htm.js";
 import { pathThrough, range } from "./draw.js";
+import { pressedOnce } from "./live-guards.js";
 import { scaleOf } from "./motion.js";
-import { $, $$ } from "./page.js";
+import { $, $$, passFocus } from "./page.js";
 import { freshWrite } from "./raftmenu.js";
 import { cutsAt, majorityOf, nameOf } from "./raftrun.js";
 import { sidesOf } from "./walls.js";
@@ -68,8 +69,11 @@ export function Actions({ run, step, place, playing, say, on }) {
     </button>
   `;
 
+  // After a click, the focus does not move, because Space would press the next button.
+  useLayoutEffect(() => passFocus(":disabled:focus-visible", $(".actions :focus ~ :enabled")));
+
   return html`
-    <div class="actions">
+    <div class="actions" onkeydown=${pressedOnce.onkeydown}>
       ${button("write", say("propose", write), target && `propose ${target} ${write}`, "primary")}
       ${button("crash", naming("crashNode", target), target && `crash ${target}`, "harm")}
       ${button("restart", naming("restartNode", crashed), crashed && `restart ${crashed}`)}
