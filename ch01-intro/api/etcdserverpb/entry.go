@@ -2,9 +2,12 @@ package etcdserverpb
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 
+	"github.com/planetscale/vtprotobuf/protohelpers"
 	"google.golang.org/protobuf/encoding/protowire"
+	"google.golang.org/protobuf/proto"
 )
 
 // DecodeRaftEntry decodes the request in a normal Raft entry. In etcd 3.4, an entry holds either an
@@ -38,7 +41,12 @@ func DecodeRaftEntry(data []byte) (raftReq *InternalRaftRequest, v2 *Request, er
 
 func decodeInternal(data []byte) (*InternalRaftRequest, *Request, error) {
 	raftReq := new(InternalRaftRequest)
-	if err := raftReq.UnmarshalVT(data); err != nil {
+	err := raftReq.UnmarshalVT(data)
+	if errors.Is(err, protohelpers.ErrRecursionDepth) {
+		// With a high --max-txn-ops, etcd 3.4 commits transactions of any depth, and every member must apply them.
+		err = proto.UnmarshalOptions{RecursionLimit: len(data)}.Unmarshal(data, raftReq)
+	}
+	if err != nil {
 		return nil, nil, err
 	}
 	if raftReq.V2 == nil {

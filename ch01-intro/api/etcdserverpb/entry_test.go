@@ -157,3 +157,17 @@ func FuzzDecodeRaftEntry(f *testing.F) {
 		}
 	})
 }
+
+// With a high --max-txn-ops, a committed entry can be nested more deeply than protobuf decoders allow by default.
+func TestAnEntryIsDecodedHoweverDeeplyItIsNested(t *testing.T) {
+	txn := &TxnRequest{}
+	for range protowire.DefaultRecursionLimit / 2 {
+		txn = &TxnRequest{Success: []*RequestOp{{Request: &RequestOp_RequestTxn{RequestTxn: txn}}}}
+	}
+	data, err := (&InternalRaftRequest{Txn: txn}).MarshalVT()
+	require.NoError(t, err)
+
+	decoded, _, err := DecodeRaftEntry(data)
+	require.NoError(t, err)
+	require.True(t, txn.EqualVT(decoded.GetTxn()))
+}
