@@ -14,11 +14,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/yuin/goldmark"
-	"github.com/yuin/goldmark/ast"
-	"github.com/yuin/goldmark/extension"
-	"github.com/yuin/goldmark/parser"
-	"github.com/yuin/goldmark/renderer/html"
+	"github.com/yuin/goldmark/v2/ast"
+	"github.com/yuin/goldmark/v2/extension"
+	"github.com/yuin/goldmark/v2/parser"
+	"github.com/yuin/goldmark/v2/renderer/html"
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/final/course/walk"
@@ -196,12 +195,15 @@ func (c *companion) document(p *page, name, text string) {
 	p.render(http.StatusOK, "document")
 }
 
-// converter renders Markdown. It passes raw HTML through, because the book uses <details> to hide the answers to
-// its questions. The content security policy keeps any script in that HTML from running.
-var converter = goldmark.New(
-	goldmark.WithExtensions(extension.NewTable(extension.WithTableCellAlignMethod(extension.TableCellAlignNone))),
-	goldmark.WithParserOptions(parser.WithAutoHeadingID()),
-	goldmark.WithRendererOptions(html.WithUnsafe()),
+var markdownParser = parser.New(
+	parser.WithExtensions(extension.TableParser), parser.WithAutoHeadingID(), parser.WithIDGenerator(anchors{}),
+)
+
+// markdownRenderer passes raw HTML through, because the book uses <details> to hide the answers to its questions.
+// The content security policy keeps any script in that HTML from running.
+var markdownRenderer = html.New(
+	html.WithExtensions(extension.NewTableHTMLRenderer(extension.WithTableCellAlignMethod(extension.TableCellAlignNone))),
+	html.WithUnsafe(),
 )
 
 // focusable adds a tabindex to code blocks and tables, so that readers can scroll wide ones with the keyboard.
@@ -213,8 +215,8 @@ var commandBlock = regexp.MustCompile(`<pre>(<code class="language-(sh|try)">|<c
 // markdown converts Markdown to HTML.
 func markdown(text string) template.HTML {
 	var out bytes.Buffer
-	context := parser.NewContext(parser.WithIDs(anchors{}))
-	_ = converter.Convert([]byte(text), &out, parser.WithContext(context)) // writing to a buffer never fails
+	source := []byte(text)
+	_ = markdownRenderer.Render(&out, source, markdownParser.Parse(source)) // writing to a buffer never fails
 
 	rendered := commandBlock.ReplaceAllString(out.String(), `<pre class="command">$1`)
 	rendered = goBlock.ReplaceAllStringFunc(rendered, highlightBlock)
@@ -226,17 +228,10 @@ func markdown(text string) template.HTML {
 // that section 3.3 is not mistaken for etcd 3.3.
 var sectionLink = regexp.MustCompile(`(<a href="[^":]*\.md[^"]*">)(\d\.\d[\d.a-z]*</a>)`)
 
-// anchors implements parser.IDs. It gives headings the same IDs as code hosting sites do, including headings in
-// Chinese, so that the same links work in both places. The map counts the uses of each ID.
-type anchors map[string]int
+// anchors implements parser.IDGenerator. It gives headings the same IDs as code hosting sites do, including headings
+// in Chinese, so that the same links work in both places.
+type anchors struct{}
 
-func (a anchors) Put([]byte) {}
-
-func (a anchors) Generate(heading []byte, _ ast.NodeKind) []byte {
-	id := walk.Anchor(string(heading))
-	a[id]++
-	if a[id] > 1 {
-		id = fmt.Sprint(id, "-", a[id]-1)
-	}
-	return []byte(id)
+func (anchors) Generate(heading []byte, _ ast.NodeKind) []byte {
+	return []byte(walk.Anchor(string(heading)))
 }

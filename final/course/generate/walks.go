@@ -11,7 +11,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/yuin/goldmark"
+	"github.com/yuin/goldmark/v2/parser"
+	"github.com/yuin/goldmark/v2/renderer/html"
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/final/course/walk"
@@ -402,9 +403,10 @@ func excerpt(w walk.Walk, c stopCode, difference string) string {
 
 // inlineHTML converts a sentence to HTML, because code hosts do not render Markdown within a summary.
 func inlineHTML(markdown string) string {
-	var html strings.Builder
-	_ = goldmark.Convert([]byte(markdown), &html) // writing to a strings.Builder never fails
-	return strings.TrimSuffix(strings.TrimPrefix(html.String(), "<p>"), "</p>\n")
+	var out strings.Builder
+	source := []byte(markdown)
+	_ = html.New().Render(&out, source, parser.New().Parse(source)) // writing to a strings.Builder never fails
+	return strings.TrimSuffix(strings.TrimPrefix(out.String(), "<p>"), "</p>\n")
 }
 
 // counterparts returns the line at the end of a stop that links to the corresponding code in etcd, both
