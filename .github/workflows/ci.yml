@@ -15,14 +15,16 @@ jobs:
       fail-fast: false
       matrix:
         os: [ubuntu-latest, macos-latest, windows-latest]
-        go: [1.26.x, stable] # the oldest Go that we support, and the one that a reader installs today
     runs-on: ${{ matrix.os }}
     timeout-minutes: 20
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-go@v5
         with:
-          go-version: ${{ matrix.go }}
+          go-version: 1.27.x
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       - run: go test ./...
 
   debian:
@@ -32,7 +34,7 @@ jobs:
         step: [races, comparisons]
     runs-on: ubuntu-latest
     timeout-minutes: 30
-    container: golang:1.26-bookworm # the same as in nightly.yml
+    container: golang:1.27-bookworm # the same as in nightly.yml
     steps:
       - uses: actions/checkout@v4
       - run: git config --global --add safe.directory "$PWD"
@@ -45,6 +47,9 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-go@v5
         with:
-          go-version: 1.26.x
+          go-version: 1.27.x
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       - run: bash .ci/run quick
       - run: bash .ci/run lint prettier typescript

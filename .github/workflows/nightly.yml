@@ -10,10 +10,13 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 270
     container:
-      image: golang:1.26-bookworm # Debian 12 has the etcd 3.4 that the tests compare with
+      image: golang:1.27-bookworm # Debian 12 has the etcd 3.4 that the tests compare with
       options: --privileged # for the grader's sandbox, and for tests in network namespaces
     steps:
       - uses: actions/checkout@v4
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       - run: git config --global --add safe.directory "$PWD"
       - name: Allow the user namespaces of the grader's sandbox, which Ubuntu's AppArmor restricts
         run: |
@@ -27,7 +30,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 90
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --privileged # for the simulated hosts, and for podman
     steps:
       - uses: actions/checkout@v4

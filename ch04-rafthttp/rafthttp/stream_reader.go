@@ -91,16 +91,8 @@ func (cr *streamReader) run() {
 }
 
 func (cr *streamReader) waitUntil(at time.Time) {
-	if !time.Now().Before(at) {
-		// Do not create a timer that has already expired. In a synctest bubble, that can crash the
-		// race detector of Go 1.26.
-		return
-	}
-
-	timer := time.NewTimer(time.Until(at))
-	defer timer.Stop()
 	select {
-	case <-timer.C:
+	case <-time.After(time.Until(at)):
 	case <-cr.ctx.Done():
 	}
 }

@@ -1,12 +1,17 @@
 package main
 
 import (
+	"os"
+	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"insideetcd/ch01-intro/support/testenv"
+	"insideetcd/labs/internal/lab"
+	"insideetcd/labs/internal/module"
 )
 
 // Git brings go.mod from the student's other machine, where the clone has another path. The file has the second
@@ -39,12 +44,42 @@ func TestAGoWorkspaceMovesToAnotherMachine(t *testing.T) {
 	}
 }
 
+// The workspace was created when the clone required Go 1.26.0, so Go now refuses its go.work file.
+func TestStartRepairsAWorkspaceThatAsksForAnOlderGo(t *testing.T) {
+	testenv.Long(t)
+	t.Setenv("LC_ALL", "en")
+	workspace := t.TempDir()
+	run(t, clone, "go", "run", "./labs", "start", "own", workspace)
+	for _, name := range []string{"go.mod", "go.work", "labs/go.mod"} {
+		write(t, workspace, map[string]string{name: strings.Replace(read(t, workspace, name), module.GoDirective, "go 1.26.0\n", 1)})
+	}
+	require.Error(t, exec.Command("go", "-C", workspace, "list", "./labs").Run())
+
+	files := map[string]string{
+		"go.mod":  read(t, workspace, "go.mod"),
+		"main.go": "package main\n\nimport _ \"insideetcd/ch01-intro/model\"\n\nfunc main() {}\n",
+	}
+	write(t, workspace, files)
+	state, err := lab.ReadState(os.DirFS(workspace))
+	require.NoError(t, err)
+	state.Student, state.Lang, state.Failed = "ann", "zh-CN", "own.2/calm"
+	state.Done, state.Hints = []string{"own.1"}, map[string]int{"own.2": 1}
+	require.NoError(t, state.Write(workspace))
+	files[lab.StateFile] = read(t, workspace, lab.StateFile)
+
+	run(t, clone, "go", "run", "./labs", "start", "own", workspace)
+	for name, text := range files {
+		require.Equal(t, text, read(t, workspace, name))
+	}
+	require.Contains(t, run(t, workspace, "go", "run", "./labs", "check"), "go run ./labs check own.2/")
+}
+
 // The student's go.work lists neither the clone nor the workspaces, and the temporary files are below it too.
 func TestTheCommandsIgnoreAGoWorkFileOfAnotherProject(t *testing.T) {
 	testenv.Long(t)
 	t.Setenv("LC_ALL", "en")
 	home := t.TempDir()
-	write(t, home, map[string]string{"go.work": "go 1.26.0\n\nuse ./other\n", "other/go.mod": "module other\n"})
+	write(t, home, map[string]string{"go.work": module.GoDirective + "use ./other\n", "other/go.mod": "module other\n"})
 	lab, own := filepath.Join(home, "lab"), filepath.Join(home, "own")
 	run(t, clone, "go", "run", "./labs", "start", "2A", lab)
 	run(t, clone, "go", "run", "./labs", "start", "own", own, "-student", "ann")

@@ -13,7 +13,7 @@ func TestADemoIsRecordedAgainOnlyOnRequest(t *testing.T) {
 	const recorded, unused = "ch02/book/recordings/log.json", "ch02/book/recordings/unused.json"
 	t.Chdir(t.TempDir())
 	require.NoError(t, os.CopyFS(".", repository()))
-	require.NoError(t, write(output{"go.mod": []byte("module m\ngo 1.26"), unused: []byte("{}")}))
+	require.NoError(t, write(output{"go.mod": []byte("module m\ngo 1.27"), unused: []byte("{}")}))
 
 	demoPrints := func(json string) {
 		program := "package main\nimport \"os\"\nfunc main() { os.Stdout.WriteString(`" + json + "`) }"

@@ -27,7 +27,7 @@ import (
 // those modules, and whose go.sum files expect each README to contain "genuine".
 func useSmallProxy(t *testing.T, text string) (project fs.FS) {
 	proxy := fstest.MapFS{}
-	goMod, goSum := "module program\ngo 1.26\n", ""
+	goMod, goSum := "module program\ngo 1.27\n", ""
 	for _, m := range modules {
 		version := "v3.0.1"
 		if m.program == BookProgram {

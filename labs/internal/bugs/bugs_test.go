@@ -97,7 +97,7 @@ func TestSelect(t *testing.T) {
 func small(t *testing.T) string {
 	root := t.TempDir()
 	for name, text := range map[string]string{
-		"go.mod":  "module small\n\ngo 1.26\n",
+		"go.mod":  "module small\n\ngo 1.27\n",
 		"vote.go": "package small\n\nfunc majority(n int) int { return n/2 + 1 }\n",
 		"vote_test.go": `package small
 

@@ -43,8 +43,8 @@ func gradescopeZip(ctx context.Context, root, labID string) ([]byte, error) {
 	return packed.Bytes(), err
 }
 
-// goRelease matches the name of the release in a version such as "go1.26.2-X:nodwarf5". It does not match a
-// development version, such as "go1.27-devel_0123abc".
+// goRelease matches the name of the release in a version such as "go1.27.2-X:nodwarf5". It does not match a
+// development version, such as "go1.28-devel_0123abc".
 var goRelease = regexp.MustCompile(`^go1\.\d+(\.|rc)\d+`)
 
 // addScripts adds the scripts that Gradescope runs to archive, filling in the lab's ID and the Go version.

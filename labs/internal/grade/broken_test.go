@@ -48,7 +48,7 @@ func smallLab(t *testing.T, names ...string) Grader {
 	}
 	root := t.TempDir()
 	clone := files{
-		"go.mod":         "module small\ngo 1.26",
+		"go.mod":         "module small\ngo 1.27",
 		"code/a.go":      "package code",
 		"code/do.go":     solution,
 		"lab/do_test.go": tests,

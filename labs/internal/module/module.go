@@ -17,6 +17,10 @@ import (
 
 const moduleLine = "module insideetcd\n"
 
+// GoDirective is the line of the project's go.mod that requires a version of Go. The go.mod and go.work files of a
+// workspace need the same line.
+const GoDirective = "go 1.27.0\n"
+
 // Find returns the root of the module that contains dir.
 func Find(dir string) (string, error) {
 	dir, err := filepath.Abs(dir)

@@ -45,7 +45,7 @@ func TestFakeAndFail(t *testing.T) {
 
 func tree(t *testing.T) *overlay.Overlay {
 	root := t.TempDir()
-	require.NoError(t, os.WriteFile(filepath.Join(root, "go.mod"), []byte("module tricks\n\ngo 1.26\n"), 0o644))
+	require.NoError(t, os.WriteFile(filepath.Join(root, "go.mod"), []byte("module tricks\n\ngo 1.27\n"), 0o644))
 	require.NoError(t, os.WriteFile(filepath.Join(root, "tricks_test.go"), []byte(tricks), 0o644))
 	return overlay.New(root)
 }

@@ -87,7 +87,7 @@ func starter(clone, language string) (Files, error) {
 	return files, nil
 }
 
-const goMod = "module myetcd\n\ngo 1.26.0\n"
+const goMod = "module myetcd\n\n" + module.GoDirective
 
 // writeGoModule writes go.mod and go.sum files to dir. They let a student's node import packages from the
 // given clone of this project.
@@ -101,7 +101,8 @@ func writeGoModule(dir, clone string) error {
 }
 
 // Start creates a workspace in dir. If dir is already a workspace, Start keeps the student's files and
-// progress, and only connects the workspace to the clone again, as is necessary on another machine.
+// progress, and only connects the workspace to the clone again, as is necessary on another machine, or once
+// the clone requires a later Go.
 func Start(ctx context.Context, dir, language string, s lab.State) error {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
@@ -121,7 +122,8 @@ func Start(ctx context.Context, dir, language string, s lab.State) error {
 	s.Lab = ID
 	s.Commit = module.Commit(s.Clone)
 	s.Student = cmp.Or(s.Student, old.Student)
-	s.Done, s.Hints, s.Checked = old.Done, old.Hints, old.Checked
+	s.Lang = cmp.Or(s.Lang, old.Lang)
+	s.Done, s.Hints, s.Failed, s.Checked = old.Done, old.Hints, old.Failed, old.Checked
 	return s.Write(dir)
 }
 
@@ -132,8 +134,7 @@ const commandFolder = "labs"
 //
 // The student's go.mod names the clone too, but git takes that file to machines where the clone has another path. The
 // replace lines override it. Go demands that they name a version, and the second is the one that `go mod tidy` writes.
-const goWork = `go 1.26.0
-
+const goWork = module.GoDirective + `
 replace insideetcd v0.0.0 => %[1]q
 replace insideetcd v0.0.0-00010101000000-000000000000 => %[1]q
 
@@ -156,7 +157,7 @@ func addCommand(ctx context.Context, dir, clone string) error {
 
 	err = write(dir, Files{
 		"go.work":      []byte(work),
-		"labs/go.mod":  []byte("module insideetcd/labs/workspace\n\ngo 1.26.0\n"),
+		"labs/go.mod":  []byte("module insideetcd/labs/workspace\n\n" + module.GoDirective),
 		"labs/main.go": main,
 	})
 	if err != nil {

@@ -1,3 +1,4 @@
+// This module exists to build the book's etcd, so that version and the libraries that it needs stay old.
 module insideetcd/final/test/interop/etcd33
 
 go 1.27.0

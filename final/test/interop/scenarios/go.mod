@@ -1,3 +1,5 @@
+// This module exists to run the scenarios with the client of etcd 3.5, so that client and the libraries that it needs
+// stay old. The module above runs them with the latest client.
 module insideetcd/final/test/interop/scenarios
 
 go 1.27.0
