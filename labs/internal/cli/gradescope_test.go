@@ -26,7 +26,7 @@ func TestTheZipHasScriptsAndModulesButNoKey(t *testing.T) {
 
 	root := t.TempDir()
 	require.NoError(t, os.CopyFS(root, fstest.MapFS{
-		"go.mod":       {Data: []byte("module small\ngo 1.26\nrequire a.test/lib v0.0.0\nreplace a.test/lib => ./lib")},
+		"go.mod":       {Data: []byte("module small\ngo 1.27\nrequire a.test/lib v0.0.0\nreplace a.test/lib => ./lib")},
 		"lib/go.mod":   {Data: []byte("module a.test/lib")},
 		"lib/lib.go":   {Data: []byte("package lib")},
 		"labs/main.go": {Data: []byte(`package main; import _ "a.test/lib"`)},
@@ -71,12 +71,12 @@ func script(t *testing.T, name, goVersion string) string {
 func TestTheSetupDownloadsAGoReleaseThatExists(t *testing.T) {
 	const fromGoMod = "go$(sed -n 's/^go //p' go.mod)"
 	for version, release := range map[string]string{
-		"go1.26.8":                         "go1.26.8",
-		"go1.26.8-X:nodwarf5":              "go1.26.8",
-		"go1.26.8 (Red Hat 1.26.8-1.el9)":  "go1.26.8",
-		"go1.26.8-microsoft X:nodwarf5":    "go1.26.8",
-		"go1.27rc1-X:nodwarf5":             "go1.27rc1",
-		"go1.27-devel_0123abc Mon Jun 1 …": fromGoMod,
+		"go1.27.5":                         "go1.27.5",
+		"go1.27.5-X:nodwarf5":              "go1.27.5",
+		"go1.27.5 (Red Hat 1.27.5-1.el9)":  "go1.27.5",
+		"go1.27.5-microsoft X:nodwarf5":    "go1.27.5",
+		"go1.28rc1-X:nodwarf5":             "go1.28rc1",
+		"go1.28-devel_0123abc Mon Jun 1 …": fromGoMod,
 	} {
 		assert.Contains(t, script(t, "setup.sh", version), "https://go.dev/dl/"+release+".linux-", version)
 	}
@@ -86,7 +86,7 @@ func TestTheSetupDownloadsAGoReleaseThatExists(t *testing.T) {
 func TestTheSetupDoesNotTakeNodeJSFromUbuntu(t *testing.T) {
 	setup := script(t, "setup.sh", runtime.Version())
 	require.NotRegexp(t, `apt-get install.* nodejs`, setup)
-	require.Contains(t, setup, "https://nodejs.org/dist/")
+	require.Contains(t, setup, "https://nodejs.org/dist/v26.")
 }
 
 // A container sees all of its host's cores, but Gradescope's has the memory for only one cluster of Java nodes.

@@ -80,7 +80,7 @@ func TestAModuleThatTheTeacherLacksIsNotTheStudentsFault(t *testing.T) {
 	require.False(t, texts.Is(err, texts.DoesNotBuild))
 }
 
-// Node.js 12 runs the starter code, but rejects the operator ?? that the starter code recommends. The submission must
+// An older Node.js runs the starter code, but lacks features that a student may use. The submission must
 // be held instead of getting no points, and a student who has that version must be told to install another. Here the
 // installed Node.js claims to be of each version.
 func TestAnOldNodeJSIsNotTheStudentsFault(t *testing.T) {
@@ -89,7 +89,7 @@ func TestAnOldNodeJSIsNotTheStudentsFault(t *testing.T) {
 	t.Setenv("NODE_OPTIONS", fmt.Sprintf(`--require "%s"`, filepath.ToSlash(filepath.Join(claim, "version.js"))))
 	workspace := chineseWorkspace(t, "javascript", "main.js", `const value = {}.value ?? "";`)
 
-	for version, isTooOld := range map[string]bool{"12.22.9": true, "16.20.2": true, "18.0.0": false} {
+	for version, isTooOld := range map[string]bool{"18.20.4": true, "25.9.0": true, "26.0.0": false} {
 		script := fmt.Appendf(nil, `Object.defineProperty(process.versions, "node", { value: %q })`, version)
 		require.NoError(t, write(claim, Files{"version.js": script}))
 		g := Grader{Root: "../../..", Judge: scriptedJudge{}, Languages: all, Sandbox: sandbox.None}
@@ -106,7 +106,7 @@ func TestAnOldNodeJSIsNotTheStudentsFault(t *testing.T) {
 		require.True(t, texts.Is(gradeErr, texts.StarterFails), "%s: %v", version, gradeErr)
 		require.True(t, texts.Is(checkErr, texts.NoRuntime), "%s: %v", version, checkErr)
 		require.ErrorContains(t, gradeErr, version+" is too old")
-		require.ErrorContains(t, gradeErr, "Node.js 18+")
+		require.ErrorContains(t, gradeErr, "Node.js 26+")
 	}
 }
 
@@ -132,7 +132,7 @@ func TestImportingASolutionCostsOnlyTheStagesThatItSolves(t *testing.T) {
 func TestANodeCanImportFromACloneWithASpaceInItsPath(t *testing.T) {
 	g := &Grader{Root: filepath.Join(t.TempDir(), "my course", "inside etcd")}
 	require.NoError(t, write(g.Root, Files{
-		"go.mod":         []byte("module insideetcd\n\ngo 1.26.0\n"),
+		"go.mod":         []byte("module insideetcd\n\ngo 1.27.0\n"),
 		"go.sum":         nil,
 		"paper/paper.go": []byte("package paper\n"),
 	}))

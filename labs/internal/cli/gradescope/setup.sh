@@ -15,10 +15,10 @@ go version
 go build -o /usr/local/bin/labs ./labs/own
 {{- if .IsStage}}
 # Students may write their node in any language of labs/own/languages.json.
-apt-get install -y --no-install-recommends python3 openjdk-17-jdk-headless rustc g++
-# Ubuntu 22.04 has only Node.js 12.
-node=node-v22.11.0-linux-$(dpkg --print-architecture | sed s/amd64/x64/)
-curl -fsSL "https://nodejs.org/dist/v22.11.0/$node.tar.gz" | tar -xz -C /usr/local --strip-components=1 --no-same-owner "$node/bin/node"
+apt-get install -y --no-install-recommends python3 openjdk-17-jdk-headless rustc g++ libatomic1
+# Ubuntu 22.04 has only Node.js 12. The one from nodejs.org needs libatomic1.
+node=node-v26.15.1-linux-$(dpkg --print-architecture | sed s/amd64/x64/)
+curl -fsSL "https://nodejs.org/dist/v26.15.1/$node.tar.gz" | tar -xz -C /usr/local --strip-components=1 --no-same-owner "$node/bin/node"
 # A Go node that imports one of the chapters is built from the module cache, and not from vendor/.
 go mod download
 {{- else}}
