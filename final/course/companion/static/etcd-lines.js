@@ -2,9 +2,17 @@
 // others. A recording lists the lines that the book's version of etcd ran during one event, such as
 // a put. See lines.go. The module works both on a whole file and on an excerpt next to a text.
 
-import { $, $$, element, isInView } from "./page.js";
+import { $, $$, element } from "./page.js";
 import { request } from "./fetch.js";
 import { top } from "./server.js";
+
+// isInView reports whether a line of code is unfolded, and within both its box and the window.
+export function isInView(line) {
+  const box = (line.closest(".listings") ?? line.parentElement).getBoundingClientRect();
+  const { top, bottom } = line.getBoundingClientRect();
+  const isWithin = bottom > Math.max(box.top, 0) && top < Math.min(box.bottom, innerHeight);
+  return isWithin && (line.firstElementChild ?? line).checkVisibility();
+}
 
 const numberOf = line => Number(line.dataset.n ?? line.id.slice(1));
 

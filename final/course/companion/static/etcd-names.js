@@ -5,7 +5,8 @@
 // A name is identified by its position, as in raft/log.go:76:19. In the URL of a file, the
 // parameter "name" is the position of the name that the panel describes.
 
-import { $, $$, element, isInView, onKey } from "./page.js";
+import { $, $$, element, onKey } from "./page.js";
+import { isInView } from "./etcd-lines.js";
 import { request } from "./fetch.js";
 import { awaitWork, isSite, top } from "./server.js";
 

@@ -3,8 +3,8 @@
 // an excerpt of code. In a walk, the module switches between the versions of each excerpt, and
 // scrolls to the lines that the text links to. See pages/etcd.html for the markup.
 
-import { $, $$, isInView, recall, remember } from "./page.js";
-import { setUpRecordings } from "./etcd-lines.js";
+import { $, $$, recall, remember } from "./page.js";
+import { isInView, setUpRecordings } from "./etcd-lines.js";
 import { setUpNames } from "./etcd-names.js";
 import { scroller } from "./place.js";
 import { awaitWork } from "./server.js";

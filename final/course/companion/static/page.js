@@ -22,14 +22,6 @@ export function passFocus(lost, next) {
   if (document.activeElement.matches(lost)) next?.focus({ preventScroll: true });
 }
 
-// isInView reports whether a line of code is unfolded, and within both its box and the window.
-export function isInView(line) {
-  const box = (line.closest(".listings") ?? line.parentElement).getBoundingClientRect();
-  const { top, bottom } = line.getBoundingClientRect();
-  const isWithin = bottom > Math.max(box.top, 0) && top < Math.min(box.bottom, innerHeight);
-  return isWithin && (line.firstElementChild ?? line).checkVisibility();
-}
-
 // recall returns the value that was remembered under a key, or null.
 export function recall(key) {
   try {
