@@ -149,7 +149,14 @@ var recordEvents = flag.Bool("record", false, "write final/course/upstream/recor
 // so for each event, only most of the saved statements that an idle member does not run have to run again.
 //
 // With -record, the test writes the file. The book's etcd never changes, so that is necessary only to add an event.
-// Use Go 1.26 for it, because the walks link to the signatures of functions, which later versions do not record.
+// Keep the saved rows of the other events, because walks, paths and tests refer to lines that only those rows have,
+// such as the signatures of functions (see notAStatement). To add an event:
+//
+//  1. Play it in recordAllEvents, and run this test with -record.
+//  2. Copy the event's two rows from the file, and undo the changes to the file with git restore.
+//  3. Insert the two rows where they were. Every row but the last ends with a comma.
+//  4. Add the event to eventTitles in final/course/companion, and to the table of
+//     TestTheSavedRecordingsShowTheirEvents in final/course/upstream, with the line of a statement.
 func TestTheSavedRecordingsCanBeRepeated(t *testing.T) {
 	testenv.Long(t)
 	recordings := recordAllEvents(t)
@@ -188,8 +195,8 @@ func TestTheSavedRecordingsCanBeRepeated(t *testing.T) {
 	}
 }
 
-// notAStatement matches a line that is blank, or holds a comment, a closing brace, a signature or a case. Whether
-// such a line counts as having run depends on the version of Go.
+// notAStatement matches a line that is blank, or holds a comment, a closing brace, a signature or a case. The saved
+// recordings include such lines, but Go's coverage counters now leave most of them out, so they cannot be compared.
 var notAStatement = regexp.MustCompile(`^\s*($|//|}|func |case |default:)`)
 
 // eachStatement yields the file and the number of every line in lines that holds a statement.

@@ -26,7 +26,7 @@ const (
 )
 
 // roleLines lists, for each role, the functions of raft/raft.go that only a member in that role runs. It has the
-// line of each function's first statement, because not every version of Go counts the signature as having run.
+// line of each function's first statement, because Go's coverage counters leave out the signature.
 var roleLines = []struct {
 	role  string
 	lines []int
