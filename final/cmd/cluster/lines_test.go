@@ -196,7 +196,8 @@ func TestTheSavedRecordingsCanBeRepeated(t *testing.T) {
 }
 
 // notAStatement matches a line that is blank, or holds a comment, a closing brace, a signature or a case. The saved
-// recordings include such lines, but Go's coverage counters now leave most of them out, so they cannot be compared.
+// recordings come from an older Go, whose coverage counters included more of these lines. Comparing them too would
+// make about a sixth of each event seem not to have run again.
 var notAStatement = regexp.MustCompile(`^\s*($|//|}|func |case |default:)`)
 
 // eachStatement yields the file and the number of every line in lines that holds a statement.
