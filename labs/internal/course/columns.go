@@ -56,7 +56,7 @@ var (
 
 // statedMaximum matches the words with which a title or a footnote gives the maximum, but not a duration.
 var statedMaximum = inBothScripts(`(滿分|總分|\bout of|(full|total|maximum) (marks?|points))[\s:,為]*\d+|` +
-	`\(\d+ ?(分|points|marks)\)|\d+分制|(共|卷面)\d+分([^鐘钟]|$)`)
+	`\(\d+ ?(分|points|marks)\)|\d+分制|(共|卷面)\d+分(\P{Han}|$)`)
 
 // readPointsSheet reads a file of points, and applies the first four rules.
 func readPointsSheet(file string, class roster) (pointsSheet, error) {
