@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 
 	"insideetcd/ch01-intro/support/trace"
 )
@@ -279,8 +280,8 @@ func (c *Cluster) termBefore(m *member, st *Status) (term uint64, known bool) {
 	if st.BaseTerm != 0 {
 		return st.BaseTerm, true
 	}
-	for i := len(m.disk.writing) - 1; i >= 0; i-- {
-		if snap := m.disk.writing[i].Save.Snapshot; snap != nil && snap.Index == base {
+	for _, write := range slices.Backward(m.disk.writing) {
+		if snap := write.Save.Snapshot; snap != nil && snap.Index == base {
 			return snap.Term, true
 		}
 	}

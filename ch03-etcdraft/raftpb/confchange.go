@@ -130,7 +130,7 @@ var confChangeLetters = map[ConfChangeType]byte{
 // member 1 a voter and member 2 a learner, removes member 3, and updates member 4.
 func ConfChangesFromString(s string) ([]ConfChangeSingle, error) {
 	var changes []ConfChangeSingle
-	for _, word := range strings.Fields(s) {
+	for word := range strings.FieldsSeq(s) {
 		change, err := parseConfChange(word)
 		if err != nil {
 			return nil, err

@@ -131,8 +131,7 @@ func pair(t *testing.T) (n *memnet.Network, a, b *member) {
 	n = memnet.New()
 	a, b = start(t, n, 0xa), start(t, n, 0xb)
 	connectAll(a, b)
-	time.Sleep(time.Second) // the first dials may fail, because the other member does not know the peer yet
-	synctest.Wait()
+	synctest.Sleep(time.Second) // the first dials may fail, because the other member does not know the peer yet
 	require.True(t, a.streaming(b) && b.streaming(a), "all four streams are open")
 	return n, a, b
 }

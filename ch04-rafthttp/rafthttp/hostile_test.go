@@ -45,8 +45,7 @@ func TestHostileClientsLeaveNothingBehind(t *testing.T) {
 			}
 		}
 		clients.Wait()
-		time.Sleep(10 * time.Second)
-		synctest.Wait()
+		synctest.Sleep(10 * time.Second)
 		require.True(t, a.streaming(b) && b.streaming(a), "the streams of members are untouched")
 		require.Equal(t, open, n.Open(), "no connection of the clients is left")
 		// The transport keeps a "remote" for each of the last maxLearned unknown senders, so that it can

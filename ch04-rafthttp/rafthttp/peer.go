@@ -358,8 +358,8 @@ func (s *peerStatus) deactivate(f failureType, reason error) {
 
 // isDialError reports whether err means that no connection could be made.
 func isDialError(err error) bool {
-	var op *net.OpError
-	return errors.As(err, &op) && op.Op == "dial"
+	op, ok := errors.AsType[*net.OpError](err)
+	return ok && op.Op == "dial"
 }
 
 // forget marks a removed peer as inactive, without logging or counting a failure.

@@ -25,8 +25,7 @@ func TestARefusedStreamIsDialedAtASteadyRate(t *testing.T) {
 		require.InDelta(t, 100, a.dialsOf("/raft/stream/msgapp/b"), 1)
 
 		a.tr.AddPeer(b.id, []string{b.url()})
-		time.Sleep(defaultRetryInterval)
-		synctest.Wait()
+		synctest.Sleep(defaultRetryInterval)
 		require.True(t, a.streaming(b))
 	})
 }

@@ -159,8 +159,7 @@ func restartOn(segment []byte, applied uint64) (restart, raftpb.HardState) {
 		_, err = recordsOf(segment) // find out what needed repairing
 	}
 
-	var damage *wal.DamageError
-	if errors.As(err, &damage) {
+	if damage, ok := errors.AsType[*wal.DamageError](err); ok {
 		err = damage.Reason
 	}
 	r.Reason = strings.TrimPrefix(result("", err), "cannot read the write-ahead log wal: ")

@@ -100,8 +100,7 @@ func (l *Log) ValidSnapshots() []walpb.Snapshot { return l.named }
 // member needed for that majority would wait for a snapshot that contains them.
 func (l *Log) Load(snapshot raftpb.Snapshot, consistentIndex uint64) (Found, error) {
 	found, w, err := l.read(snapshot, l.files().Open, consistentIndex)
-	var damage *wal.DamageError
-	if errors.As(err, &damage) && damage.Torn {
+	if damage, ok := errors.AsType[*wal.DamageError](err); ok && damage.Torn {
 		found, w, err = l.repair(snapshot, consistentIndex)
 		if err != nil {
 			err = fmt.Errorf("cannot cut %s off at byte %d: %w", damage.File, damage.Offset, err)

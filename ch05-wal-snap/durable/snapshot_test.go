@@ -168,11 +168,9 @@ func TestThePurgeRunsEveryThirtySeconds(t *testing.T) {
 
 			// There are now two snapshots, except in the first round.
 			require.Len(t, d.snapshots(), min(int(i), 2), fmt.Sprint("snapshot ", i))
-			time.Sleep(PurgeInterval - time.Second)
-			synctest.Wait()
+			synctest.Sleep(PurgeInterval - time.Second)
 			require.Len(t, d.snapshots(), min(int(i), 2), "the purge should not have run yet")
-			time.Sleep(time.Second)
-			synctest.Wait()
+			synctest.Sleep(time.Second)
 			require.Len(t, d.snapshots(), 1)
 		}
 

@@ -78,8 +78,7 @@ func (d *decoder) decode() (walpb.Record, error) {
 	if err == nil || err == io.EOF {
 		return rec, err
 	}
-	var damage *DamageError
-	if !errors.As(err, &damage) {
+	if _, ok := errors.AsType[*DamageError](err); !ok {
 		return rec, err
 	}
 

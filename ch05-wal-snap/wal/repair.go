@@ -105,8 +105,7 @@ func findDamage(f fileutil.File, path string) (*DamageError, error) {
 	}
 	d := newDecoder(source{ReaderAt: f, path: path, size: size})
 	err = scan(d, func(walpb.Record) error { return nil })
-	var damage *DamageError
-	if errors.As(err, &damage) && damage.Torn {
+	if damage, ok := errors.AsType[*DamageError](err); ok && damage.Torn {
 		return damage, nil
 	}
 	return nil, err

@@ -250,14 +250,12 @@ func TestCommitByInterval(t *testing.T) {
 		b.seqPut(BucketKey, "a", "1")
 		b.write(func(tx BatchTx) { tx.UnsafeSetConsistentIndex(7) })
 
-		time.Sleep(DefaultBatchInterval - 1)
-		synctest.Wait()
+		synctest.Sleep(DefaultBatchInterval - 1)
 		b.afterCrash(t, func(again *backend) {
 			require.Zero(t, again.ConsistentIndex(),
 				"nothing should be committed before the interval has passed")
 		})
-		time.Sleep(time.Nanosecond)
-		synctest.Wait()
+		synctest.Sleep(time.Nanosecond)
 		b.afterCrash(t, func(again *backend) {
 			require.EqualValues(t, 7, again.ConsistentIndex())
 			require.Equal(t, map[string]string{"a": "1"}, again.now(t, BucketKey))

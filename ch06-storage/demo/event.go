@@ -69,8 +69,7 @@ func watchThePast(p *v2Picture, s v2store.Store, prefix string) error {
 		operation := fmt.Sprint("watch /app/color from ", index)
 
 		w, err := s.Watch("/app/color", exact, once, index)
-		var refusal *v2store.Error
-		if errors.As(err, &refusal) {
+		if refusal, ok := errors.AsType[*v2store.Error](err); ok {
 			p.expect(index < 3, "event 1001")
 			p.show(frame, operation, fmt.Sprintf("error %d: %s", refusal.ErrorCode, refusal.Cause))
 			continue

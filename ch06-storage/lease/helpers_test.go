@@ -204,12 +204,6 @@ func (m *member) records() map[ID]string {
 	return all
 }
 
-// sleep advances virtual time, and lets all goroutines do what is due.
-func sleep(d time.Duration) {
-	time.Sleep(d)
-	synctest.Wait()
-}
-
 // offered returns the leases that are offered now.
 func (m *member) offered() []ID {
 	synctest.Wait()

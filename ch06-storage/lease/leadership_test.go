@@ -63,7 +63,7 @@ func TestLeadershipIsConfirmedOncePerExtend(t *testing.T) {
 		m.grant(1, 60)
 		for range 100 { // 10 s
 			require.NoError(t, m.renew(1))
-			sleep(100 * time.Millisecond)
+			synctest.Sleep(100 * time.Millisecond)
 		}
 		require.InDelta(t, 10, q.asked, 1, "confirmations for 100 renewals in 10 s")
 
@@ -105,7 +105,7 @@ func TestARenewalFailsWithoutAConfirmation(t *testing.T) {
 		m.grant(1, 60)
 		require.NoError(t, m.renew(1))
 		q.deposed = time.Now()
-		sleep(30 * time.Second)
+		synctest.Sleep(30 * time.Second)
 		require.ErrorIs(t, m.renew(1), errDeposed)
 		require.ErrorIs(t, m.renew(2), errDeposed,
 			"a deposed leader must not report a lease as missing, because its successor may have granted it")
@@ -202,7 +202,7 @@ func TestRegression_L2_TheNextLeaderKeepsRenewedLeases(t *testing.T) {
 							require.GreaterOrEqual(t, next.Lookup(1).Remaining, ttl*time.Second,
 								"%v after the election", time.Since(q.deposed))
 						}
-						sleep(50 * time.Millisecond)
+						synctest.Sleep(50 * time.Millisecond)
 					}
 					require.NotZero(t, refused, "the old leader should refuse renewals within one election timeout")
 					t.Log(kept, "renewals after the election,", refused, "refused")
@@ -220,7 +220,7 @@ func TestRegression_L1_AnOfferIsProposedOnlyByAConfirmedLeader(t *testing.T) {
 		q := m.withQuorum(0, time.Second)
 		m.grant(1, 10)
 		require.NoError(t, m.renew(1))
-		sleep(12 * time.Second)
+		synctest.Sleep(12 * time.Second)
 		require.Equal(t, []ID{1}, m.offered())
 		expired, err := m.ConfirmExpired(context.Background(), 1)
 		require.NoError(t, err)
@@ -247,10 +247,10 @@ func TestARenewalAtTheNextLeaderKeepsTheExtension(t *testing.T) {
 	inBubble(t, Config{}, func(t *testing.T, m *member) {
 		m.grant(1, 10)
 		m.Promote(time.Second)
-		sleep(100 * time.Millisecond)
+		synctest.Sleep(100 * time.Millisecond)
 		require.NoError(t, m.renew(1))
 		require.Equal(t, 10900*time.Millisecond, m.Lookup(1).Remaining)
-		sleep(time.Second)
+		synctest.Sleep(time.Second)
 		require.NoError(t, m.renew(1))
 		require.Equal(t, 10*time.Second, m.Lookup(1).Remaining)
 	})

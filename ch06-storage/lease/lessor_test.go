@@ -47,16 +47,16 @@ func TestGrantRenewExpireRevoke(t *testing.T) {
 		// The record is a protobuf message in hexadecimal, with the ID 7 and the TTL 10.
 		require.Equal(t, map[ID]string{7: "0807100a"}, m.records())
 
-		sleep(9 * time.Second)
+		synctest.Sleep(9 * time.Second)
 		ttl, err := m.Renew(context.Background(), 7)
 		require.NoError(t, err)
 		require.EqualValues(t, 10, ttl)
-		sleep(9 * time.Second)
+		synctest.Sleep(9 * time.Second)
 		require.Equal(t, time.Second, m.Lookup(7).Remaining)
 		require.Empty(t, m.offered())
 		require.False(t, m.IsExpired(7))
 
-		sleep(2 * time.Second)
+		synctest.Sleep(2 * time.Second)
 		require.Equal(t, []ID{7}, m.offered())
 		require.True(t, m.IsExpired(7))
 		require.NoError(t, m.Revoke(7))
@@ -111,7 +111,7 @@ func TestExpiredLeasesAreRateLimited(t *testing.T) {
 		for id := range ID(2600) {
 			m.grant(id+1, 2)
 		}
-		sleep(2*time.Second - tickInterval/2)
+		synctest.Sleep(2*time.Second - tickInterval/2)
 		for second, want := range []int{1000, 1000, 600, 1000} {
 			require.Equal(t, want, len(m.offeredWithin(time.Second)),
 				"second %d (the last second repeats earlier offers)", second)
@@ -189,7 +189,7 @@ func TestARenewalOfAnExpiredLeaseWaitsForTheRevoke(t *testing.T) {
 		t.Run(row.name, func(t *testing.T) {
 			inBubble(t, Config{}, func(t *testing.T, m *member) {
 				m.grant(1, 2)
-				sleep(2 * time.Second)
+				synctest.Sleep(2 * time.Second)
 				ctx, cancel := context.WithCancel(context.Background())
 				defer cancel()
 				type answer struct {
@@ -203,7 +203,7 @@ func TestARenewalOfAnExpiredLeaseWaitsForTheRevoke(t *testing.T) {
 						answers <- answer{ttl, err}
 					}()
 				}
-				sleep(time.Minute)
+				synctest.Sleep(time.Minute)
 				require.Empty(t, answers, "the renewals should wait until the lease is revoked")
 				row.interrupt(m, cancel)
 				for range cap(answers) {
@@ -222,7 +222,7 @@ func TestARenewalOfAnExpiredLeaseWaitsForTheRevoke(t *testing.T) {
 func TestADemotionWithdrawsUntakenOffers(t *testing.T) {
 	inBubble(t, Config{}, func(t *testing.T, m *member) {
 		m.grant(1, 2)
-		sleep(3 * time.Second) // the offer is not taken
+		synctest.Sleep(3 * time.Second) // the offer is not taken
 		m.Demote()
 		require.Empty(t, m.offered())
 		require.Empty(t, m.offeredWithin(time.Minute))
@@ -240,7 +240,7 @@ func TestARestartKeepsLeasesButNotExpiries(t *testing.T) {
 		m.grant(2, 20)
 		require.NoError(t, m.Revoke(2))
 		m.attach(1, "k")
-		sleep(9 * time.Second)
+		synctest.Sleep(9 * time.Second)
 		m = m.restart()
 		defer func() { m.stop() }()
 		require.Equal(t, []ID{1}, ids(m.Leases()))
@@ -268,7 +268,7 @@ func TestRecoverReadsAnotherBackend(t *testing.T) {
 		m.Promote(0)
 
 		// After five minutes, a checkpoint records that lease 5 has 700 of its 1,000 s left.
-		sleep(6 * time.Minute)
+		synctest.Sleep(6 * time.Minute)
 		require.EqualValues(t, 700, m.Lookup(5).RemainingTTL, "checkpoints continue")
 		m.attach(5, "x")
 		require.NoError(t, m.Revoke(5))
@@ -331,7 +331,7 @@ func TestCheckpointsAreProposedAndCleared(t *testing.T) {
 			m.withCheckpoints()
 			m.grant(1, 1000)
 			m.grant(2, 300)
-			sleep(5*time.Minute + tickInterval)
+			synctest.Sleep(5*time.Minute + tickInterval)
 			require.Equal(t, []*pb.LeaseCheckpointRequest{
 				{Checkpoints: []*pb.LeaseCheckpoint{{ID: 1, Remaining_TTL: 700}}},
 			}, m.checkpoints)
@@ -441,7 +441,7 @@ func TestRegression_L10_AShortLeaseNeverGetsACheckpoint(t *testing.T) {
 		m.withCheckpoints()
 		m.grant(1, 300)
 		m.Promote(10 * time.Second)
-		sleep(305 * time.Second)
+		synctest.Sleep(305 * time.Second)
 		require.Empty(t, m.checkpoints)
 	})
 }
@@ -452,7 +452,7 @@ func TestARenewalFailsIfItsCheckpointCannotBeCleared(t *testing.T) {
 	inBubble(t, Config{}, func(t *testing.T, m *member) {
 		m.withCheckpoints()
 		m.grant(1, 1000)
-		sleep(6 * time.Minute)
+		synctest.Sleep(6 * time.Minute)
 		broken := errors.New("no quorum")
 		m.SetCheckpointer(func(context.Context, *pb.LeaseCheckpointRequest) error { return broken })
 		_, err := m.Renew(context.Background(), 1)
@@ -470,7 +470,7 @@ func TestCheckpointsAreSentInBatches(t *testing.T) {
 		for id := range ID(2500) {
 			m.grant(id+1, 1000)
 		}
-		sleep(5*time.Minute + tickInterval)
+		synctest.Sleep(5*time.Minute + tickInterval)
 		sizes := []int{}
 		for _, r := range m.checkpoints {
 			sizes = append(sizes, len(r.Checkpoints))
@@ -501,7 +501,7 @@ func TestADemotionCancelsAPendingCheckpoint(t *testing.T) {
 		le.Promote(0)
 		_, err = le.Grant(1, 1000)
 		require.NoError(t, err)
-		sleep(6 * time.Minute)
+		synctest.Sleep(6 * time.Minute)
 		require.Equal(t, 1, hanging)
 		le.Demote()
 		synctest.Wait()

@@ -27,7 +27,7 @@ import (
 func TestRegression_L1_AnOfferFromBeforeAPauseIsInvalid(t *testing.T) {
 	inBubble(t, Config{}, func(t *testing.T, m *member) {
 		m.grant(1, 10)
-		sleep(11 * time.Second)
+		synctest.Sleep(11 * time.Second)
 		held := m.offered()
 		require.Equal(t, []ID{1}, held)
 		require.True(t, m.IsExpired(1), "now the server may propose to revoke it")
@@ -76,7 +76,7 @@ func TestRegression_L2_ASuccessfulRenewalKeepsTheLease(t *testing.T) {
 				}
 			}()
 			clients.Wait()
-			for deadline := time.Now().Add(time.Hour); m.Lookup(id) != nil; sleep(time.Second) {
+			for deadline := time.Now().Add(time.Hour); m.Lookup(id) != nil; synctest.Sleep(time.Second) {
 				require.True(t, time.Now().Before(deadline), "lease %d is never revoked", id)
 			}
 		}
@@ -91,7 +91,7 @@ func TestRegression_L2_ALeaseRevokedDuringARenewal(t *testing.T) {
 	inBubble(t, Config{}, func(t *testing.T, m *member) {
 		m.withCheckpoints()
 		m.grant(1, 1000)
-		sleep(6 * time.Minute)
+		synctest.Sleep(6 * time.Minute)
 		m.SetCheckpointer(func(context.Context, *pbCheckpoints) error { return m.Revoke(1) })
 		_, err := m.Renew(context.Background(), 1)
 		require.ErrorIs(t, err, ErrLeaseNotFound)
@@ -99,7 +99,7 @@ func TestRegression_L2_ALeaseRevokedDuringARenewal(t *testing.T) {
 		m.SetCheckpointer(nil)
 		m.withCheckpoints()
 		m.grant(2, 1000)
-		sleep(6 * time.Minute)
+		synctest.Sleep(6 * time.Minute)
 		m.SetCheckpointer(func(context.Context, *pbCheckpoints) error { m.Demote(); return nil })
 		_, err = m.Renew(context.Background(), 2)
 		require.ErrorIs(t, err, ErrNotPrimary)
@@ -287,16 +287,16 @@ func endsWithin(t *testing.T, limit time.Duration, why string, fn func()) {
 func TestRegression_L4_ATTLOfZero(t *testing.T) {
 	inBubble(t, Config{MinTTL: 2}, func(t *testing.T, m *member) {
 		m.grant(1, 0)
-		sleep(2*time.Second - 1)
+		synctest.Sleep(2*time.Second - 1)
 		ctx, cancel := context.WithTimeout(context.Background(), time.Hour)
 		defer cancel()
 		ttl, err := m.Renew(ctx, 1)
 		require.NoError(t, err, "the lease exists")
 		require.EqualValues(t, 2, ttl)
-		sleep(2*time.Second - 1)
+		synctest.Sleep(2*time.Second - 1)
 		require.False(t, m.IsExpired(1))
 		require.Positive(t, m.Lookup(1).Remaining)
-		sleep(1)
+		synctest.Sleep(1)
 		require.True(t, m.IsExpired(1))
 
 		// The record is a protobuf message in hexadecimal, with the ID 1 and the TTL 2.

@@ -107,8 +107,8 @@ func (e *Error) StatusCode() int {
 
 // IsCode reports whether err is, or wraps, an Error with the given code.
 func IsCode(err error, code int) bool {
-	var e *Error
-	return errors.As(err, &e) && e.ErrorCode == code
+	e, ok := errors.AsType[*Error](err)
+	return ok && e.ErrorCode == code
 }
 
 // IsKeyNotFound reports whether err means that a path does not exist.

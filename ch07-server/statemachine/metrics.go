@@ -30,8 +30,8 @@ func observeApply(version, operation string, start time.Time, err error) {
 // serve as the metric's "op" label.
 var operations = func() (fields []reflect.StructField) {
 	entry := reflect.TypeFor[pb.InternalRaftRequest]()
-	for i := range entry.NumField() {
-		if f := entry.Field(i); f.IsExported() && f.Type.Kind() == reflect.Pointer && f.Name != "Header" {
+	for f := range entry.Fields() {
+		if f.IsExported() && f.Type.Kind() == reflect.Pointer && f.Name != "Header" {
 			fields = append(fields, f)
 		}
 	}

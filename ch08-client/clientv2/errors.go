@@ -69,8 +69,8 @@ func (e Error) Error() string {
 
 // hasCode reports whether err is, or wraps, an Error with the given code.
 func hasCode(err error, code int) bool {
-	var e Error
-	return errors.As(err, &e) && e.Code == code
+	e, ok := errors.AsType[Error](err)
+	return ok && e.Code == code
 }
 
 // IsKeyNotFound reports whether err means that the key does not exist.
@@ -97,8 +97,8 @@ func IsUserNotFound(err error) bool { return isAbsent(err, "auth: User ") }
 func IsRoleNotFound(err error) bool { return isAbsent(err, "auth: Role ") }
 
 func isAbsent(err error, kind string) bool {
-	var e *MessageError
-	return errors.As(err, &e) && strings.HasPrefix(e.Message, kind) && strings.HasSuffix(e.Message, " does not exist.")
+	e, ok := errors.AsType[*MessageError](err)
+	return ok && strings.HasPrefix(e.Message, kind) && strings.HasSuffix(e.Message, " does not exist.")
 }
 
 // ClusterError is returned when a request did not succeed at any endpoint. Errors lists the failure at

@@ -106,8 +106,7 @@ func (c *simpleHTTPClient) read(resp *http.Response) ([]byte, error) {
 // notConnected adds the endpoint's address to a connection error. A dial error is returned unchanged,
 // because it already includes the address.
 func notConnected(req *http.Request, err error) error {
-	var dial *net.OpError
-	if errors.As(err, &dial) && dial.Op == "dial" {
+	if dial, ok := errors.AsType[*net.OpError](err); ok && dial.Op == "dial" {
 		return err
 	}
 	return fmt.Errorf("no connection to %s: %w", displayURL(&url.URL{Scheme: req.URL.Scheme, Host: req.URL.Host}), err)

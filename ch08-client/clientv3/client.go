@@ -287,15 +287,13 @@ func toErr(ctx context.Context, err error) error {
 	if err == nil {
 		return nil
 	}
-	var unanswered *UnansweredError
-	if errors.As(err, &unanswered) {
+	if unanswered, ok := errors.AsType[*UnansweredError](err); ok {
 		unanswered.Err = toErr(ctx, unanswered.Err)
 		return unanswered
 	}
 
 	mapped := rpctypes.Error(err)
-	var known rpctypes.EtcdError
-	if errors.As(mapped, &known) {
+	if _, ok := errors.AsType[rpctypes.EtcdError](mapped); ok {
 		return mapped
 	}
 

@@ -288,8 +288,8 @@ func (r *attempts) dial(ctx context.Context, addr string) (net.Conn, error) {
 // withoutAddress strips the "dial tcp ADDRESS:" prefix from err, because an EndpointError already names
 // the endpoint. It converts a connection timeout to ErrSilent.
 func withoutAddress(err error) error {
-	var op *net.OpError
-	if !errors.As(err, &op) {
+	op, ok := errors.AsType[*net.OpError](err)
+	if !ok {
 		return err
 	}
 	if op.Timeout() && !errors.As(err, new(*net.DNSError)) {
@@ -373,8 +373,8 @@ func isReset(err error) bool {
 // alertOf returns an error that says whose certificate is to blame if err is a TLS alert from the server,
 // and nil otherwise (RFC 8446 §6.2). In TLS 1.2, a missing client certificate causes a handshake failure.
 func alertOf(err error) error {
-	var op *net.OpError
-	if !errors.As(err, &op) || op.Op != "remote error" {
+	op, ok := errors.AsType[*net.OpError](err)
+	if !ok || op.Op != "remote error" {
 		return nil
 	}
 

@@ -79,8 +79,7 @@ func registerGRPCMetrics(o Options) {
 
 	for _, m := range metrics {
 		err := prometheus.Register(m)
-		var taken prometheus.AlreadyRegisteredError
-		if errors.As(err, &taken) && taken.ExistingCollector == m {
+		if taken, ok := errors.AsType[prometheus.AlreadyRegisteredError](err); ok && taken.ExistingCollector == m {
 			continue // another member in this process has registered it
 		}
 		if err != nil {

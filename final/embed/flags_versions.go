@@ -78,7 +78,7 @@ func declareFeatureGates(fs *pflag.FlagSet, c *Config) {
 
 // Set implements pflag.Value.
 func (g *featureGates) Set(s string) error {
-	for _, part := range strings.Split(strings.ReplaceAll(s, " ", ""), ",") {
+	for part := range strings.SplitSeq(strings.ReplaceAll(s, " ", ""), ",") {
 		if part == "" {
 			continue
 		}

@@ -26,7 +26,7 @@ func parseURLs(s string, parse func(string) (*url.URL, error)) ([]url.URL, error
 	}
 
 	var urls []url.URL
-	for _, part := range strings.Split(s, ",") {
+	for part := range strings.SplitSeq(s, ",") {
 		u, err := parse(part)
 		if err != nil {
 			return nil, err
@@ -45,7 +45,7 @@ func parseURLs(s string, parse func(string) (*url.URL, error)) ([]url.URL, error
 // the error wraps the problem with that URL.
 func ParseInitialCluster(s string) (map[string][]string, error) {
 	cluster := map[string][]string{}
-	for _, part := range strings.Split(s, ",") {
+	for part := range strings.SplitSeq(s, ",") {
 		part = strings.TrimSpace(part)
 		if part == "" {
 			continue

@@ -157,8 +157,7 @@ func (s *server) step(what explain.Words, do func()) {
 	s.requests = 0
 	do()
 	for more := true; more; more = s.notifyOne() {
-		time.Sleep(time.Minute) // this is virtual time, and longer than any pause within a call
-		synctest.Wait()
+		synctest.Sleep(time.Minute) // this is virtual time, and longer than any pause within a call
 	}
 }
 

@@ -62,8 +62,8 @@ func (c *conn) explain(op string, err error) error {
 }
 
 func isTimeout(err error) bool {
-	var e net.Error
-	return errors.As(err, &e) && e.Timeout()
+	e, ok := errors.AsType[net.Error](err)
+	return ok && e.Timeout()
 }
 
 // LocalAddr returns the address of this end.

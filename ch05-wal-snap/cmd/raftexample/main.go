@@ -131,7 +131,7 @@ func parse(args []string, stderr io.Writer) (o options, err error) {
 
 func parseCluster(s string) (map[uint64]string, error) {
 	members := map[uint64]string{}
-	for _, word := range strings.Split(s, ",") {
+	for word := range strings.SplitSeq(s, ",") {
 		number, address, _ := strings.Cut(word, "=")
 		id, err := strconv.ParseUint(number, 10, 64)
 		u, urlErr := url.Parse(address)

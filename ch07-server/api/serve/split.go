@@ -79,11 +79,7 @@ func (s *splitter) admit(c net.Conn) {
 	}
 
 	s.pending[c] = struct{}{}
-	s.wg.Add(1)
-	go func() {
-		defer s.wg.Done()
-		s.dispatch(c)
-	}()
+	s.wg.Go(func() { s.dispatch(c) })
 }
 
 // dispatch determines the protocol of a connection, and puts it in the corresponding queue.

@@ -130,8 +130,8 @@ func (h *keysHandler) setIndexHeaders(w http.ResponseWriter, etcdIndex uint64) {
 // removes the /1 prefix from the key. Any other error is reported as an internal error, which means
 // that the request may or may not have taken effect.
 func asKeyError(err error) *v2store.Error {
-	var refusal *v2store.Error
-	if !errors.As(err, &refusal) {
+	refusal, ok := errors.AsType[*v2store.Error](err)
+	if !ok {
 		return v2store.NewError(v2store.EcodeRaftInternal, err.Error(), 0)
 	}
 	shown := *refusal

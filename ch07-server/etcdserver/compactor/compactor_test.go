@@ -67,8 +67,7 @@ func (c *cluster) respondWith(respond func(ctx context.Context) error) {
 
 // after lets d pass and returns the compactions in that time.
 func (c *cluster) after(d time.Duration) []string {
-	time.Sleep(d) // virtual
-	synctest.Wait()
+	synctest.Sleep(d) // virtual
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	recorded := c.compacted

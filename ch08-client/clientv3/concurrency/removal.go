@@ -142,8 +142,7 @@ func withGracePeriod(ctx context.Context) (context.Context, context.CancelFunc) 
 // mayHaveTakenEffect reports whether err leaves the outcome of a request unknown, because the request
 // timed out or the member was unavailable. Such errors are temporary.
 func mayHaveTakenEffect(err error) bool {
-	var known rpctypes.EtcdError
-	if errors.As(err, &known) {
+	if known, ok := errors.AsType[rpctypes.EtcdError](err); ok {
 		return known.Code() == codes.Unavailable
 	}
 	return errors.Is(err, context.DeadlineExceeded) || status.Code(err) == codes.Unavailable

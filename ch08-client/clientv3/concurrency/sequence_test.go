@@ -208,8 +208,7 @@ func (s *sequence) endLease(t *rapid.T) {
 
 // requireOneOwner collects the results of the calls that have returned, and then checks rule 1.
 func (s *sequence) requireOneOwner(t *rapid.T) {
-	time.Sleep(200 * time.Millisecond) // lets a watch that starts in the past catch up
-	synctest.Wait()
+	synctest.Sleep(200 * time.Millisecond) // lets a watch that starts in the past catch up
 	keys := s.keys(t)
 
 	owners := map[string]clientv3.LeaseID{}

@@ -30,8 +30,8 @@ func adviceOn(err error) string {
 			"or look for its v3 counterpart in etcdctl --help"
 	}
 
-	var endpoint *clientv3.EndpointError
-	if !errors.As(err, &endpoint) {
+	endpoint, ok := errors.AsType[*clientv3.EndpointError](err)
+	if !ok {
 		return ""
 	}
 	if advice := adviceOnCertificates(endpoint.Err); advice != "" {

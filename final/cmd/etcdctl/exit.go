@@ -65,8 +65,8 @@ func (c *ctl) exitCode(err error) int {
 		return exitSuccess
 	}
 
-	var f *failure
-	if !errors.As(err, &f) {
+	f, ok := errors.AsType[*failure](err)
+	if !ok {
 		f = &failure{exitError, err}
 	}
 	if f.err != nil {
@@ -80,8 +80,8 @@ func (c *ctl) exitCode(err error) int {
 // The result matches what etcdctl 3.4 prints, because scripts may depend on the wording. The details
 // are printed separately, by printHints.
 func shortText(err error) string {
-	var unanswered *clientv3.UnansweredError
-	if !errors.As(err, &unanswered) {
+	unanswered, ok := errors.AsType[*clientv3.UnansweredError](err)
+	if !ok {
 		return err.Error()
 	}
 	return strings.ReplaceAll(err.Error(), unanswered.Error(), unanswered.Err.Error())
@@ -154,8 +154,8 @@ func isAmbiguous(err error) bool {
 // an older version of pflag. The old message ends with the error from parsing the value, so flagError
 // parses the value again to obtain that error.
 func flagError(err error) error {
-	var invalid *pflag.InvalidValueError
-	if !errors.As(err, &invalid) {
+	invalid, ok := errors.AsType[*pflag.InvalidValueError](err)
+	if !ok {
 		return err
 	}
 

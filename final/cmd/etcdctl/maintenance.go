@@ -57,8 +57,7 @@ func (c *ctl) defrag(all bool) error {
 // the member is probably still working, because defragmenting can take a long time and continues after
 // the client has given up. The usual advice, which suggests an unhealthy cluster, would be misleading.
 func (c *ctl) printDefragHints(err error) {
-	var unanswered *clientv3.UnansweredError
-	if errors.As(err, &unanswered) && unanswered.MayHaveTakenEffect {
+	if unanswered, ok := errors.AsType[*clientv3.UnansweredError](err); ok && unanswered.MayHaveTakenEffect {
 		c.hint("the member is probably still defragmenting, and its log will show the result. " +
 			"To wait for it next time, raise --command-timeout")
 		return

@@ -297,8 +297,7 @@ func (m *mirrorMaker) commit(ctx context.Context, ops []clientv3.Op) error {
 
 // isUnavailable reports whether err is a temporary failure, after which a retry may succeed.
 func isUnavailable(err error) bool {
-	var refused rpctypes.EtcdError
-	if errors.As(err, &refused) {
+	if refused, ok := errors.AsType[rpctypes.EtcdError](err); ok {
 		return refused.Code() == codes.Unavailable
 	}
 	return status.Code(err) == codes.Unavailable

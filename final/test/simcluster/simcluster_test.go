@@ -97,8 +97,7 @@ func TestWatchersCatchUpAfterTheirClientStopsReading(t *testing.T) {
 
 	var victims int
 	_, failures := simulate(t, conditions, t.TempDir(), func(c *Cluster) error {
-		time.Sleep(3 * time.Second)
-		synctest.Wait()
+		synctest.Sleep(3 * time.Second)
 		for _, m := range c.members {
 			victims += m.process.server.KV().(*mvcc.WatchableStore).Watchers().Victims
 		}

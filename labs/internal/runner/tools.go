@@ -32,7 +32,7 @@ func (b *Binary) addTools(ctx context.Context) error {
 		return err
 	}
 
-	for _, name := range strings.Fields(string(list)) {
+	for name := range strings.FieldsSeq(string(list)) {
 		built, err := buildTool(ctx, b.root, name)
 		if err != nil {
 			return err

@@ -8,7 +8,6 @@
 package watchdog
 
 import (
-	"bytes"
 	"context"
 	"os"
 	"os/exec"
@@ -104,8 +103,8 @@ func measure(pid string) (s sample) {
 // that of children that have exited. See proc_pid_stat(5) for the format.
 func readStat(dir string) (state string, cpu time.Duration) {
 	text, _ := os.ReadFile(dir + "/stat")
-	afterName := text[bytes.LastIndexByte(text, ')')+1:]
-	fields := strings.Fields(string(afterName))
+	_, afterName, _ := strings.CutLast(string(text), ")")
+	fields := strings.Fields(afterName)
 	if len(fields) < 15 {
 		return "", 0
 	}

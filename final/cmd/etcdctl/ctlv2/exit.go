@@ -67,8 +67,7 @@ func exitStatus(err error) int {
 	}
 
 	fmt.Fprintln(os.Stderr, "Error: ", f.err)
-	var cluster *clientv2.ClusterError
-	if errors.As(f.err, &cluster) {
+	if cluster, ok := errors.AsType[*clientv2.ClusterError](f.err); ok {
 		fmt.Fprintln(os.Stderr, cluster.Detail())
 	}
 	return f.status
@@ -77,8 +76,7 @@ func exitStatus(err error) int {
 // unreachable reports whether err consists only of connection failures and timeouts, which means
 // that no member responded.
 func unreachable(err error) bool {
-	var cluster *clientv2.ClusterError
-	if errors.As(err, &cluster) {
+	if cluster, ok := errors.AsType[*clientv2.ClusterError](err); ok {
 		return !slices.ContainsFunc(cluster.Errors, func(each error) bool { return !unreachable(each) })
 	}
 	var connection *net.OpError

@@ -114,7 +114,7 @@ func TestWithoutTheRule(t *testing.T) {
 		}
 
 		assert.NotNil(t, play(t, level, level.Solution).Lost, "the solution must win")
-		allButLast := level.Solution[:strings.LastIndex(level.Solution, "-")]
+		allButLast, _, _ := strings.CutLast(level.Solution, "-")
 		assert.Nil(t, play(t, level, allButLast).Lost, "the solution must need its last move")
 
 		// IsSafe marks a dead end: the write can no longer be lost. In a level with SafeTerms, the game gets there

@@ -84,7 +84,7 @@ func (g *game) legalMoves() (moves []move) {
 		}
 	}
 
-	for _, verb := range strings.Fields(g.level.Verbs) {
+	for verb := range strings.FieldsSeq(g.level.Verbs) {
 		offer(verb == "heal" && g.isSplit() || verb == "all" && len(g.Bench().Wire()) > 0, "%s", verb)
 		for _, a := range g.Bench().Servers() {
 			offer(g.suitsNode(verb, a), "%s%d", verb, a)
