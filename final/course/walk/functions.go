@@ -31,7 +31,7 @@ type Function struct {
 func ReadFunctions(top fs.FS) (functions []Function, err error) {
 	files, _ := fs.Glob(top, FunctionFiles) // the pattern is well-formed
 	for _, file := range files {
-		r := bridgeReader{top: top, mistakes: mistakes{file: file}}
+		r := bridgeReader{top: top, file: file}
 		for cells := range r.rows(4) {
 			r.checkWalk(path.Dir(file), cells[0])
 			places := r.places(cells[1], BookTag)

@@ -55,7 +55,7 @@ type reader struct {
 // Parse parses the Markdown text of a walk or a lesson. Only the Chapter, ID and In fields of w need to be
 // set. If the text has mistakes, the error lists them one per line, with the file name and line number.
 func Parse(w Walk, text string) (Walk, error) {
-	r := reader{walk: Walk{Chapter: w.Chapter, ID: w.ID, In: w.In}, mistakes: mistakes{file: w.File()}}
+	r := reader{walk: Walk{Chapter: w.Chapter, ID: w.ID, In: w.In}, file: w.File()}
 	text = WithoutGenerated(text)
 	for i, chunk := range Chunks(text) {
 		heading, body := chunk.trim().cutLine()

@@ -121,7 +121,7 @@ func ReadPaths(top fs.FS) ([]Path, error) {
 	var paths []Path
 	var phase lang.Text       // the phase that begins with the next step
 	used := map[string]bool{} // the notes so far, in both languages
-	r := bridgeReader{top: top, mistakes: mistakes{file: PathsFile}}
+	r := bridgeReader{top: top, file: PathsFile}
 	for cells := range r.rows(8) {
 		text := lang.Text{EN: cells[6], ZH: cells[7]}
 		if cells[1] == "" {

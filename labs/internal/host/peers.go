@@ -100,7 +100,7 @@ func (s *Server) servePeer(w http.ResponseWriter, r *http.Request) {
 			if body.Decode(&m.Body) != nil {
 				return
 			}
-			s.inbox <- input{Event: node.Event{Message: m}}
+			s.inbox <- input{Message: m}
 		}
 	}
 

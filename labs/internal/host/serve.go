@@ -193,7 +193,7 @@ func (s *Server) loop(ctx context.Context, start *node.Start) error {
 	alwaysReady := make(chan struct{})
 	close(alwaysReady)
 
-	err := s.turn(input{Event: node.Event{Start: start}})
+	err := s.turn(input{Start: start})
 	for err == nil && ctx.Err() == nil {
 		var syncPending chan struct{} // a nil channel is never ready
 		if s.files.Syncing() {
@@ -203,7 +203,7 @@ func (s *Server) loop(ctx context.Context, start *node.Start) error {
 		select {
 		case <-timer.C:
 			timer.Reset(s.Tick)
-			err = s.turn(input{Event: node.Event{Tick: true}})
+			err = s.turn(input{Tick: true})
 		case in := <-s.inbox:
 			err = s.turn(in)
 		case <-syncPending:
@@ -227,7 +227,7 @@ func (s *Server) sync() error {
 	if err != nil {
 		return err
 	}
-	return s.turn(input{Event: node.Event{Synced: &id}})
+	return s.turn(input{Synced: &id})
 }
 
 // turn sends one event to the node, and carries out the effects that the node asks for in return, such as
@@ -296,10 +296,10 @@ func (s *Server) NodeStatus() node.Status { return *s.status.Load() }
 // The caller must cancel ctx when it no longer wants responses.
 func (s *Server) submit(ctx context.Context, r node.Request, capacity int) <-chan node.Response {
 	r.ID = int(s.lastRequestID.Add(1))
-	in := input{Event: node.Event{Request: &r}, responses: make(chan node.Response, capacity)}
+	in := input{Request: &r, responses: make(chan node.Response, capacity)}
 	select {
 	case s.inbox <- in:
-		context.AfterFunc(ctx, func() { s.inbox <- input{Event: node.Event{Cancel: &r.ID}} })
+		context.AfterFunc(ctx, func() { s.inbox <- input{Cancel: &r.ID} })
 	case <-ctx.Done():
 	}
 	return in.responses
