@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"regexp"
 	"slices"
+	"strconv"
 
 	"insideetcd/labs/internal/texts"
 
@@ -50,13 +51,16 @@ var (
 
 	weightHeading = inBothScripts(`\d%|\b0\.\d|weight|權重`)
 
+	// problemHeading matches the heading of the marks for one problem, such as "Q1" or 第一題.
+	problemHeading = inBothScripts(`\d|題`)
+
 	// maximumLabel matches the label of a row that gives each column's maximum.
 	maximumLabel = inBothScripts(`滿分|分值|^max(imum)?\.?(points|score|marks?)?$|possible|outof|fullmark`)
 )
 
 // statedMaximum matches the words with which a title or a footnote gives the maximum, but not a duration.
-var statedMaximum = inBothScripts(`(滿分|總分|\bout of|(full|total|maximum) (marks?|points))[\s:,為]*\d+|` +
-	`\(\d+ ?(分|points|marks)\)|\d+分制|(共|卷面)\d+分(\P{Han}|$)`)
+var statedMaximum = inBothScripts(`(滿分|總分|\bout of|\bmax(imum)?|(full|total|maximum) (marks?|points))` +
+	`[\s:,為是]*\d+|\(\d+ ?(分|points|marks)\)|\d+分(制|滿分)|(共|卷面)\d+分(\P{Han}|$)`)
 
 // readPointsSheet reads a file of points, and applies the first four rules.
 func readPointsSheet(file string, class roster) (pointsSheet, error) {
@@ -175,7 +179,7 @@ func (s pointsSheet) headingsLineUp() bool {
 func (s pointsSheet) headingSpansColumns() bool {
 	next := s.column + 1
 	isFilled := func(r row) bool { return r.cell(next) != "" }
-	return s.headings.cell(next) == "" && s.usualLastNumber() >= next && slices.ContainsFunc(s.students, isFilled)
+	return s.headings.cell(next) == "" && s.usualLastNumber() >= next && slices.ContainsFunc(s.rows, isFilled)
 }
 
 var firstNumber = regexp.MustCompile(`\d+([.,]\d+)?`)
@@ -183,9 +187,9 @@ var firstNumber = regexp.MustCompile(`\d+([.,]\d+)?`)
 // checkMaximum returns an error if a title, a footnote or a row gives the points a maximum other than 100.
 func (s pointsSheet) checkMaximum() error {
 	for _, r := range slices.Concat(s.titles, s.others) {
-		isText := r.line < s.students[0].line || r.width() == 1
-		stated := firstNumber.FindString(statedMaximum.FindString(width.Fold.String(r.String())))
-		if isText && stated != "" && stated != "100" && r.cell(s.column) != "100" {
+		mark, _ := parseMark(r.cell(s.column))
+		isText := (r.line < s.students[0].line || r.width() == 1) && mark != 100
+		if isText && statesOtherMaximum(r.String()) {
 			return r.errorf(texts.NotOutOf100, r)
 		}
 	}
@@ -197,6 +201,20 @@ func (s pointsSheet) checkMaximum() error {
 		}
 	}
 	return nil
+}
+
+// statesOtherMaximum reports whether text gives a maximum other than 100. The parts of an exam may each have their
+// own, if the text also gives 100, or if they add up to that.
+func statesOtherMaximum(text string) bool {
+	sum := 0
+	for _, words := range statedMaximum.FindAllString(width.Fold.String(text), -1) {
+		maximum, _ := strconv.Atoi(firstNumber.FindString(words))
+		if maximum == 100 {
+			return false
+		}
+		sum += maximum
+	}
+	return sum != 0 && sum != 100
 }
 
 // usualLastNumber returns the column in which most of the rows with a mark have their last number.

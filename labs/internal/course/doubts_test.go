@@ -45,6 +45,19 @@ func TestNobodyGetsAClassmatesMark(t *testing.T) {
 	}
 }
 
+// Student 3 has dropped out, and the column headed ID only numbers the rows.
+func TestRowNumbersAreNotTakenForIDsBecauseOfTheirHeading(t *testing.T) {
+	course := numberedClass("ID,Student No,points\n1,1,50\n2,2,60\n3,4,70\n4,5,80")
+	course["class.csv"] = "id\n1\n2\n4\n5"
+	rows, said := gradebookWith(t, course)
+	assert.Nil(t, rows)
+	assert.Contains(t, said, "line 4: Columns 1 and 2")
+
+	course["midterm.csv"] = strings.Replace(course["midterm.csv"], "ID,Student No", "row,id", 1)
+	rows, _ = gradebookWith(t, course)
+	assert.Equal(t, "30.0 36.0 42.0 48.0", grades(rows))
+}
+
 func TestAHeadingThatSpansSeveralColumnsDoesNotCount(t *testing.T) {
 	const students = "0241001,张三,18,72,90,\n2024002,李四,15,60,75,\n2024003,王五,0.5,60,60.5,"
 	for _, headings := range []string{
@@ -56,6 +69,9 @@ func TestAHeadingThatSpansSeveralColumnsDoesNotCount(t *testing.T) {
 		assert.Nil(t, rows, headings)
 		assert.Regexp(t, `midterm.csv, line 1: .*spans several`, said, headings)
 	}
+
+	rows, _ := gradebookWith(t, files{"midterm.csv": "id,name,score,,,remarks\n,,1,2,total,\n0241001,张三,18,,18,"})
+	assert.Nil(t, rows, "only the first problem has been marked")
 
 	requireCleanGradebook(t, files{"midterm.csv": "学号,姓名,各题得分,,总分,\n,,1,2,,\n" + students})
 	requireCleanGradebook(t, files{"midterm.csv": "id,name,Q1,Q2,points,remarks\n,,1,2,total,\n" + students})
@@ -70,6 +86,8 @@ func TestATitleMayGiveTheMaximum(t *testing.T) {
 		"期中考試,,滿分：,80\n學號,成績\n" + marks,
 		"期中考试 总分：150\n" + marks,
 		"Total marks: 80\n" + marks,
+		"Midterm (max 80)\n" + marks,
+		"期中考试（满分是80分）\n" + marks,
 		"Midterm (80 points)\n" + marks,
 		"期中考试（80分制）\n" + marks,
 		"期中考试（共五题，共80分）\n学号,成绩\n" + marks,
@@ -82,13 +100,16 @@ func TestATitleMayGiveTheMaximum(t *testing.T) {
 
 	for _, title := range []string{
 		"期中考试 满分100 90分钟", "满分：100,时长：90", "Midterm (90 minutes)", "满分人数：3", "2026分布式（共90分钟）",
+		"期中考试（占总分40%） 满分100分", "选择题（40分） 简答题（60分）",
 	} {
 		requireCleanGradebook(t, files{"midterm.csv": title + "\n学号,成绩\n" + marks})
 	}
 
-	rows, said := gradebookWith(t, files{"midterm.csv": "满分,20,100\n学号,第1题,总分\n0241001,18,90"})
-	require.NotNil(t, rows, said)
-	assert.Equal(t, "94.0 held held", grades(rows))
+	for _, headings := range []string{"满分,20,100\n学号,第1题,总分\n", "学号,第1题,总分\n满分,20,100.0分\n"} {
+		rows, said := gradebookWith(t, files{"midterm.csv": headings + "0241001,18,90"})
+		require.NotNil(t, rows, said)
+		assert.Equal(t, "94.0 held held", grades(rows))
+	}
 }
 
 func TestAHeadingMayGiveATotalOf100(t *testing.T) {
@@ -114,6 +135,8 @@ func TestAZeroCountsOnlyIfItIsCertain(t *testing.T) {
 		"id,Q1,Q2,total\n2024002,,,缺考":                      "25.6",
 		"id,Q1,Q2,total\n2024002,,,0":                       "held",
 		"id,Q1,Q2,total\n2024002,0,0,0":                     "held",
+		"id,total,Q1,Q2\n2024002,0,,":                       "held",
+		"学号,总分,第一题\n2024002,0,":                             "held",
 		"2024002,0,待批阅":                                     "held",
 		"2024002,0,not absent":                              "held",
 		"2024002,0,缺考,缓考":                                   "held",

@@ -181,7 +181,10 @@ func (s pointsSheet) hasOnlyOneMark() bool {
 			return false
 		}
 	}
-	return !slices.ContainsFunc(s.students, func(r row) bool { return r.lastNumber() > last })
+
+	// As long as no paper has been marked, only its heading shows that a column is for numbers.
+	hasLaterProblem := slices.ContainsFunc(s.headings.columns(problemHeading), func(i int) bool { return i > last })
+	return !hasLaterProblem && !slices.ContainsFunc(s.students, func(r row) bool { return r.lastNumber() > last })
 }
 
 // isShifted reports whether a surplus or missing comma may have moved another number into the column that counts.

@@ -72,7 +72,7 @@ var firstWord = regexp.MustCompile(`[\pL\pN._@-]+`)
 // idColumns returns the columns that may be the one with the students' IDs, from left to right. Ranks, partners or
 // marks can look like IDs too, and the right column may have typing errors, so the highest count alone proves nothing.
 // A column qualifies if it has at least half as many different IDs of the class as the best one. If some of those
-// have a heading for IDs, idColumns returns only them.
+// have a heading for IDs, idColumns returns only them, unless the first merely numbers the rows and is not the best.
 func (c roster) idColumns(rows []row) (columns []int) {
 	type place struct{ student, column int }
 	seen, counts, firstRow := map[place]bool{}, map[int]int{}, map[int]int{}
@@ -104,10 +104,26 @@ func (c roster) idColumns(rows []row) (columns []int) {
 			headed = append(headed, column)
 		}
 	}
-	if headed != nil {
-		return headed
+	if headed == nil || counts[headed[0]] < most && numbersRows(rows, headed[0]) {
+		return columns
 	}
-	return columns
+	return headed
+}
+
+// numbersRows reports whether the numbers in a column are 1, 2, 3 and so on.
+func numbersRows(rows []row, column int) bool {
+	next := 1
+	for _, r := range rows {
+		number, err := strconv.Atoi(r.cell(column))
+		if err != nil {
+			continue
+		}
+		if number != next {
+			return false
+		}
+		next++
+	}
+	return true
 }
 
 // namesOnlyOthers reports whether cells have the name of a classmate, but not that of the student.

@@ -116,8 +116,8 @@ var (
 		ZH: "無法確定%.120q中哪一列應該計分。把要計分的那一列的表頭改成「points」（只能有一列），學號列的表頭寫「學號」。這一列必須是百分制；程式不做換算，不是百分制的要先換算好。",
 	}
 	WhichIDs = lang.Text{
-		EN: "Columns %d and %d both have IDs of the class, and disagree about whose row this is. Head the right column \"id\", and rename the other.",
-		ZH: "第%d列和第%d列裡都有本班的學號，無法確定這一行是誰的成績。把正確的那一列的表頭寫成「學號」，另一列改用別的表頭。",
+		EN: "Columns %d and %d both have IDs of the class, and disagree about whose row this is. Head the right column \"id\", and rename the other. If they are already headed so, look for a missing or mistyped ID.",
+		ZH: "第%d列和第%d列裡都有本班的學號，無法確定這一行是誰的成績。把正確的那一列的表頭寫成「學號」，另一列改用別的表頭。如果表頭本來就是這樣，就檢查有沒有漏填或者填錯的學號。",
 	}
 	HeadingsMoved = lang.Text{
 		EN: "The headings %.120q do not match the columns below them. Give every column exactly one heading, even if it is empty. If a heading spans several columns, split it, and head only the total \"points\".",
