@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -53,11 +54,11 @@ func serve(server *http.Server) (addr string, stop func()) {
 	if err != nil {
 		panic(err) // the demo needs a loopback network
 	}
-	ended := make(chan error, 1)
-	go func() { ended <- server.Serve(l) }()
+	var serving sync.WaitGroup
+	serving.Go(func() { _ = server.Serve(l) })
 	return l.Addr().String(), func() {
 		_ = server.Close()
-		_ = <-ended // Serve always fails once the server is closed
+		serving.Wait()
 	}
 }
 

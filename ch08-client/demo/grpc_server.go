@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"slices"
+	"sync"
 	"time"
 
 	"google.golang.org/grpc"
@@ -74,11 +75,11 @@ func register() (seen []string, err error) {
 	}
 	server := grpc.NewServer()
 	pb.RegisterKVServer(server, tinykv.NewServer()) // must come before Serve
-	ended := make(chan error, 1)
-	go func() { ended <- server.Serve(l) }() // returns after Stop
+	var serving sync.WaitGroup
+	serving.Go(func() { _ = server.Serve(l) }) // returns after Stop
 	defer func() {
 		server.Stop()
-		_ = <-ended // the calls report any failure of the server
+		serving.Wait()
 	}()
 
 	for name, service := range server.GetServiceInfo() {

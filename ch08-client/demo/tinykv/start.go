@@ -4,6 +4,7 @@ package tinykv
 
 import (
 	"net"
+	"sync"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
@@ -21,11 +22,11 @@ func Start(kv pb.KVServer) (addr string, stop func()) {
 
 	server := grpc.NewServer(grpc.WaitForHandlers(true))
 	pb.RegisterKVServer(server, kv)
-	ended := make(chan error, 1)
-	go func() { ended <- server.Serve(l) }()
+	var serving sync.WaitGroup
+	serving.Go(func() { _ = server.Serve(l) })
 	return l.Addr().String(), func() {
 		server.Stop()
-		_ = <-ended // the calls report any failure of the server
+		serving.Wait()
 	}
 }
 

@@ -196,13 +196,15 @@ func (c *companion) document(p *page, name, text string) {
 }
 
 var markdownParser = parser.New(
-	parser.WithExtensions(extension.TableParser), parser.WithAutoHeadingID(), parser.WithIDGenerator(anchors{}),
+	parser.WithExtensions(extension.NewTableParser()), parser.WithAutoHeadingID(), parser.WithIDGenerator(anchors{}),
 )
 
 // markdownRenderer passes raw HTML through, because the book uses <details> to hide the answers to its questions.
 // The content security policy keeps any script in that HTML from running.
 var markdownRenderer = html.New(
-	html.WithExtensions(extension.NewTableHTMLRenderer(extension.WithTableCellAlignMethod(extension.TableCellAlignNone))),
+	html.WithExtensions(extension.NewTableHTMLRenderer(
+		extension.WithTableCellAlignMethod(extension.TableCellAlignNone),
+	)),
 	html.WithUnsafe(),
 )
 

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"sync"
 
 	"insideetcd/ch08-client/clientv3"
 	"insideetcd/final/examples/playground"
@@ -32,8 +33,8 @@ func story(ctx context.Context) error {
 
 	fmt.Println("1. The program starts, and reads its settings.")
 	watching, pause := context.WithCancel(ctx)
-	ended := make(chan error, 1)
-	go func() { ended <- w.run(watching) }()
+	var running sync.WaitGroup
+	running.Go(func() { _ = w.run(watching) }) // returns when it is paused
 	<-reported
 
 	fmt.Println("2. Another client puts workers=8.")
@@ -53,7 +54,7 @@ func story(ctx context.Context) error {
 
 	fmt.Println("5. The program is disconnected. Meanwhile the settings change, and the history is compacted.")
 	pause()
-	_ = <-ended // the error only says that run was canceled
+	running.Wait()
 	put("workers", "32")
 	put("greeting", "welcome back")
 	if err := cluster.Compact(ctx); err != nil {
@@ -61,10 +62,10 @@ func story(ctx context.Context) error {
 	}
 	watching, pause = context.WithCancel(ctx)
 	defer pause()
-	go func() { ended <- w.run(watching) }()
+	running.Go(func() { _ = w.run(watching) })
 	<-reported
 	pause()
-	_ = <-ended // the error only says that run was canceled
+	running.Wait()
 	return nil
 }
 

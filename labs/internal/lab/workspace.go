@@ -142,7 +142,8 @@ func (l Lab) Start(dir string, s State) error {
 	// workspace gets its own only then, because Go refuses GOFLAGS=-mod=mod below any such file.
 	resolved, _ := filepath.EvalSymlinks(dir) // Go searches either path, depending on how it is started
 	if isBelowGoWork(dir) || isBelowGoWork(resolved) {
-		if err := os.WriteFile(filepath.Join(dir, "go.work"), []byte(module.GoDirective+"\nuse .\n"), 0o644); err != nil {
+		work := []byte(module.GoDirective + "\nuse .\n")
+		if err := os.WriteFile(filepath.Join(dir, "go.work"), work, 0o644); err != nil {
 			return fmt.Errorf("lab: %w", err)
 		}
 	}
