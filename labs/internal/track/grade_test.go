@@ -142,6 +142,8 @@ func TestANodeCanImportFromACloneWithASpaceInItsPath(t *testing.T) {
 
 	require.NoError(t, g.addModule(t.Context(), dir, true))
 	require.NoError(t, os.RemoveAll(g.Root), "the sandbox hides the clone")
-	output, err := exec.Command("go", "-C", dir, "build", "-buildvcs=false").CombinedOutput()
+	build := exec.Command("go", "build", "-buildvcs=false")
+	build.Dir = dir
+	output, err := build.CombinedOutput()
 	require.NoError(t, err, "%s", output)
 }
