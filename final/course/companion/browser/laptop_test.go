@@ -48,7 +48,10 @@ func TestEveryWalkOnALaptop(t *testing.T) {
 				eval[any](b, `$$("article details").forEach(details => details.open = true)`)
 				b.checkWalk(w, `$(".stops [href='#stop%d']").click()`)
 
+				// In the frame in which its width changes, the page keeps its place, and so undoes any scrolling.
 				b.resize(1366, 768)
+				b.waitFor(`innerWidth === 1366`)
+				eval[any](b, twoFrames)
 				b.checkWalk(w, `$("article").scrollBy(0, $("#stop%d").getBoundingClientRect().top - innerHeight / 3)`)
 			})
 		}
