@@ -46,9 +46,9 @@ ann,0,ANN,"The name of the submission says ann, but the ID inside it is bob. Che
 bob,0,first,2 submissions claim to be from this student. Remove or rename the wrong ones.
 bob,0,second,2 submissions claim to be from this student. Remove or rename the wrong ones.
 cy,,,Nothing was handed in.
-,,'=1+1.zip,"Not graded: it does not match any student in the class. If it holds the whole class's work, unpack it, so that each submission is directly in this folder. Otherwise, rename it to the student's ID."
+,,'=1+1.zip,"Not graded: it does not match any student in the class. If it holds the whole class's work, unpack it, so that each submission is directly in this folder. If its student is not in the class list yet, add them. Otherwise, rename it to the student's ID. Then grade again."
 ,,cy,"Not graded: it is for lab ""3A""."
-,,unknown,"Not graded: it does not match any student in the class. If it holds the whole class's work, unpack it, so that each submission is directly in this folder. Otherwise, rename it to the student's ID."
+,,unknown,"Not graded: it does not match any student in the class. If it holds the whole class's work, unpack it, so that each submission is directly in this folder. If its student is not in the class list yet, add them. Otherwise, rename it to the student's ID. Then grade again."
 `, written.String())
 	require.Len(t, headings(nil, lang.Traditional), len(table[0].cells(nil)))
 }

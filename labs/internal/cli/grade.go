@@ -290,6 +290,9 @@ func (p *program) gradeClass(ctx context.Context, w io.Writer, g grading) error 
 		Progress: os.Stderr,
 	}
 	if wouldReplace(g.output) {
+		if class.IsTable(g.output) && course.IsForAnotherClass(g.output, g.class) {
+			return texts.Errorf(texts.OutputIsForAnotherClass, g.output, g.class)
+		}
 		c.Replaces, c.HadPoints = g.output, course.StudentsWithPoints(g.output, g.class)
 	}
 	table, err := c.Grade(ctx, g.all)

@@ -165,7 +165,7 @@ func TestTheResultsDoNotDropAStudentsPoints(t *testing.T) {
 	runs := newCourseFolder(t)
 	for _, earlier := range []string{"student,points\nANN,80\n", "学号,总分\nann,0\n", "ann,?\n"} {
 		write(t, "points", "2A.csv", []byte(earlier))
-		require.Regexp(t, `: ann .*one folder`, runs(gradeInbox, "points/2A.csv"))
+		require.Regexp(t, `: ann .*one folder.*removed or renamed`, runs(gradeInbox, "points/2A.csv"))
 		require.Equal(t, earlier, string(read(t, "points", "2A.csv")))
 	}
 
@@ -177,6 +177,29 @@ func TestTheResultsDoNotDropAStudentsPoints(t *testing.T) {
 	write(t, "points", "2A.csv", []byte("ann,80\n"))
 	require.NoError(t, os.Rename("inbox/stranger.zip", "inbox/ann.zip"))
 	require.Contains(t, runs(gradeInbox, "points/2A.csv"), "The report is in")
+}
+
+// Ann is the whole class, and the earlier results are those of another section.
+func TestTheResultsDoNotReplaceThoseOfAnotherClass(t *testing.T) {
+	runs := newCourseFolder(t)
+	for _, earlier := range []string{
+		"\ufeffstudent,points,file,notes\nbob,80,b.zip,\n",
+		"学号,总分,文件,备注\nann,,,\nbob,?,b.rar,\ncy,,,\n",
+	} {
+		write(t, "points", "2A.csv", []byte(earlier))
+		require.Regexp(t, `2A.csv .* class.csv.*another folder.*merge`, runs(gradeInbox, "points/2A.csv"))
+		require.Equal(t, earlier, string(read(t, "points", "2A.csv")))
+	}
+
+	write(t, ".", "class.csv", []byte("id\n007\n"))
+	for reason, earlier := range map[string]string{
+		"nobody has points":             "student,points,file,notes\nbob,,,\n",
+		"half of the class dropped out": "student,points,file,notes\n007,,,\nbob,80,b.zip,\n,,c.zip,\n",
+		"a spreadsheet dropped zeros":   "student,points,file,notes\n7,80,a.zip,\n",
+	} {
+		write(t, "points", "2A.csv", []byte(earlier))
+		require.Contains(t, runs(gradeInbox, "points/2A.csv"), "The report is in", reason)
+	}
 }
 
 func TestOneReportDoesNotReplaceTheResultsOfAClass(t *testing.T) {

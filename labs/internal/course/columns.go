@@ -22,7 +22,7 @@ import (
 //  4. Nothing is scaled, so no title, heading or row may give that column a maximum other than 100.
 //  5. A student's row has a mark there or nothing, and does not have a classmate's name instead of its own.
 //  6. A student who has not exactly one certain mark is held. For labs and stages, though, the best row counts, and a
-//     missing mark is 0, because that is what grading means by it.
+//     row without a mark is 0, because that is what grading means by it.
 //
 // A file that breaks one of the first five rules is refused. Any other row that has a mark is named in a note.
 type pointsSheet struct {

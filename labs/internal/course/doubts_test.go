@@ -211,7 +211,7 @@ func TestADecisionCannotAddPoints(t *testing.T) {
 
 func TestAPenaltyWithoutPointsToApplyToHoldsTheGrade(t *testing.T) {
 	penalty := decisionHeadings + "2024003,2A,,20"
-	for _, graded := range []string{cleanFiles["2A.csv"], "0241001,100"} {
+	for _, graded := range []string{cleanFiles["2A.csv"], "0241001,100\n2024002,80\n2024003"} {
 		rows, said := gradebookWith(t, files{"2A.csv": graded, "decisions.csv": penalty})
 		assert.Equal(t, "held", rows[3][2])
 		assert.Regexp(t, `Check: .*2024003.*Move the penalty`, said)

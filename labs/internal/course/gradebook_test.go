@@ -23,7 +23,7 @@ func TestAGradebook(t *testing.T) {
 	}
 	put("class", "First name;Last name;ID number\nAnn;Lee;b01\nBob;Wu;b02\nCy;;b03\n")
 	put("2A.csv", "\ufeffstudent,points,notes\nb01,80,\"one;\ntwo\"\nb02,90,\nb02,40,\nb03,,Nothing was handed in.\n,,stray.zip\n")
-	put("own.1.csv", "\ufeff學號,總分\nB01,100\nb09,50\n")
+	put("own.1.csv", "\ufeff學號,總分\nB01,100\nb09,50\nb03,\n")
 	put("exam.csv", "b01;72,5\nb03;10\n")
 	put("oral.csv", "b01,0\nb02,0\nb03,absent\n")
 	put("extra.csv", "id,points\nb01,100\n")
@@ -35,13 +35,13 @@ func TestAGradebook(t *testing.T) {
 	require.Equal(t, [][]string{
 		{"student", "name", "grade", "2A (50%)", "own.1 (20%)", "exam (20%)", "oral (10%)", "extra (0%)", "coursework"},
 		{"b01", "Ann Lee", "74.5", "80", "100", "72.5", "0", "100", "75.0"},
-		{"b02", "Bob Wu", "held", "90", "", "held", "0", "", "56.3"},
+		{"b02", "Bob Wu", "held", "90", "held", "held", "0", "", "held"},
 		{"b03", "Cy", "2.0", "", "", "10", "0", "", "0.0"},
 	}, rows)
 	wantNotes := []string{
 		`2A.csv: column 2 ("points") counts. 2 marks, lowest 80, mean 85, highest 90.`, "own.1.csv: column", "exam.csv: column",
 		"oral.csv: column", "extra.csv: column", `class" was not read`, `extra.csv" does not count`, "b02,40",
-		"otherwise: b02 b03", "in doubt: b02\n", "oral.csv is 0", "stray.zip\"\n  own.1.csv:3: \"b09,50",
+		"otherwise: b02\n", "are held: b02\n", "in doubt: b02\n", "oral.csv is 0", "stray.zip\"\n  own.1.csv:3: \"b09,50",
 	}
 	require.Len(t, notes, len(wantNotes))
 	for i, want := range wantNotes {
@@ -64,7 +64,7 @@ func TestTheBetterOfAStageAndItsReplacementCounts(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, os.CopyFS(dir, fstest.MapFS{
 		"class":     {Data: []byte("id\nstage\nlab\nboth\nstuck\nheld\n")},
-		"own.3.csv": {Data: []byte("stage,100\nboth,80\nstuck,20\nheld,?")},
+		"own.3.csv": {Data: []byte("stage,100\nlab,\nboth,80\nstuck,20\nheld,?")},
 		"2B.csv":    {Data: []byte("lab,100\nboth,100\nstuck,90\nheld,100")},
 		"exam.csv":  {Data: []byte("stuck,50\nstage,0\nlab,0\nboth,0\nheld,0")},
 	}))

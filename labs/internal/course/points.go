@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/labs/internal/texts"
 
 	"golang.org/x/text/width"
@@ -64,19 +65,35 @@ func readPoints(file string, w Weight, class roster, notes *notes) (map[int]floa
 		return marks, nil
 	}
 
+	// Grading writes a row for everybody in the class, so a student without one may have work that was never graded.
+	// A teacher who types the file of a replacement, though, lists only the few who handed it in.
+	mayLackRows := w.IsReplacement && !s.isFromGrading() && !hasDamagedIDs
+	advice := texts.HeldWithoutRow
+	if mayLackRows {
+		advice = texts.NoRows
+	}
+
 	var withoutRow []string
 	for i, id := range class.ids {
 		_, hasMark := marks[i]
-		if !hasMark && !w.isGraded() || !hasRow[i] && hasDamagedIDs {
+		if !hasMark && !w.isGraded() || !hasRow[i] && !mayLackRows {
 			marks[i] = held
-		} else if !hasRow[i] {
+		}
+		if !hasRow[i] && w.isGraded() {
 			withoutRow = append(withoutRow, id)
 		}
 	}
 	if withoutRow != nil {
-		notes.warn(texts.Errorf(texts.NoRows, file, strings.Join(withoutRow, " ")))
+		notes.warn(texts.Errorf(advice, file, strings.Join(withoutRow, " ")))
 	}
 	return marks, nil
+}
+
+// isFromGrading reports whether the sheet has the two headings that end a table of results.
+func (s pointsSheet) isFromGrading() bool {
+	return slices.ContainsFunc(lang.All, func(in lang.Language) bool {
+		return strings.Contains(s.headings.String(), texts.FileColumn.In(in)+","+texts.NotesColumn.In(in))
+	})
 }
 
 // StudentsWithPoints returns the IDs of the students in the class list who have points in file, even held ones.
@@ -97,10 +114,31 @@ func StudentsWithPoints(file, classFile string) (ids []string) {
 	return ids
 }
 
+// IsForAnotherClass reports whether a table of results has points, and fewer than half of its IDs are in the class list.
+func IsForAnotherClass(table, classFile string) bool {
+	class, _ := readRoster(classFile, &notes{}) // grading has already read it
+	rows, _ := readRows(table, class)           // the rows before an error still show whose table it is
+
+	known, unknown, hasPoints := 0, 0, false
+	for _, r := range rows {
+		_, hasMark := parseMark(r.cell(1))
+		hasPoints = hasPoints || hasMark
+
+		id := r.cell(0)
+		if class.has(id) || class.isDamaged(id) {
+			known++
+		} else if id != "" && r.line > 1 {
+			unknown++
+		}
+	}
+	return hasPoints && known < unknown
+}
+
 // checkStudents returns an error that lists the rows with an invalid mark, or else those with the wrong name.
 func (s pointsSheet) checkStudents(class roster, isGraded bool) error {
 	var badMarks, badNames []row
 	nameColumns := s.headings.columns(nameHeading)
+	headedAsNames := append(s.headings.columns(studentHeading), nameColumns...)
 	for _, r := range s.students {
 		if _, ok := parseMark(r.cell(s.column)); !ok && r.cell(s.column) != "" {
 			badMarks = append(badMarks, r)
@@ -110,8 +148,15 @@ func (s pointsSheet) checkStudents(class roster, isGraded bool) error {
 		if isGraded { // grading adds the name of the submission, which a student may have chosen freely
 			cells = cells[:min(s.column, len(cells))]
 		}
+		fullName := []string{r.join(nameColumns)}
+		names := fullName
+		for _, column := range headedAsNames {
+			names = append(names, r.cell(column))
+		}
+
+		// The names are first checked by themselves. If the ID is a partner's, another cell may have the name that fits it.
 		student, _ := class.find(r.cell(s.id))
-		if class.namesOnlyOthers(student, append([]string{r.join(nameColumns)}, cells...)) {
+		if class.namesOnlyOthers(student, names) || class.namesOnlyOthers(student, append(fullName, cells...)) {
 			badNames = append(badNames, r)
 		}
 	}

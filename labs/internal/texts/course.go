@@ -73,8 +73,8 @@ var (
 	}
 	OtherLab = lang.Text{EN: "Not graded: it is for lab %.10q.", ZH: "未評分：這是實驗%.10q的作業。"}
 	NoOwner  = lang.Text{
-		EN: "Not graded: it does not match any student in the class. If it holds the whole class's work, unpack it, so that each submission is directly in this folder. Otherwise, rename it to the student's ID.",
-		ZH: "未評分：在名單中找不到這份作業對應的學生。如果裡面是全班的作業，就先解壓，把每份作業直接放在這個目錄下；否則把它的檔名改成學號即可。",
+		EN: "Not graded: it does not match any student in the class. If it holds the whole class's work, unpack it, so that each submission is directly in this folder. If its student is not in the class list yet, add them. Otherwise, rename it to the student's ID. Then grade again.",
+		ZH: "未評分：在名單中找不到這份作業對應的學生。如果裡面是全班的作業，就先解壓，把每份作業直接放在這個目錄下；如果這位學生還不在名單裡，就加進名單；否則把它的檔名改成學號。然後重新評分。",
 	}
 	GuessedOwner = lang.Text{
 		EN: "Credited to %s only because the name of the submission contains that ID.",

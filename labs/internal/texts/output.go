@@ -17,8 +17,12 @@ var (
 		ZH: "沒有寫入%s，因為這是另一項成績的檔名，而現在評的是%s。把檔案命名為%[2]s.csv。",
 	}
 	OutputHasMorePoints = lang.Text{
-		EN: "Nothing was graded, because %s has points for students who have no submission in %s: %s\nPut all work, including late work, into one folder. Delete the old file only if you have removed those submissions on purpose.",
-		ZH: "沒有開始評分。%s裡有這些學生的分數，%s裡卻沒有他們的作業：%s\n把所有作業（包括遲交的）放進同一個目錄。如果這些作業是你有意移走的，就先刪掉舊的成績檔案，再重新評分。",
+		EN: "Nothing was graded, because %s has points for students who have no submission in %s: %s\nPut all work, including late work, into one folder. Delete the old file only if you have removed or renamed those submissions on purpose.",
+		ZH: "沒有開始評分。%s裡有這些學生的分數，%s裡卻沒有他們的作業：%s\n把所有作業（包括遲交的）放進同一個目錄。如果這些作業是你有意移走或改名的，就先刪掉舊的成績檔案，再重新評分。",
+	}
+	OutputIsForAnotherClass = lang.Text{
+		EN: "Nothing was graded, because %s has points, and most of its students are not in %s.\nFor another course, write the results into another folder. For sections of one course, merge their class lists and their folders of submissions, and grade them together.",
+		ZH: "沒有開始評分。%s裡已經有分數，而其中多數學生不在%s裡。\n如果是另一門課，就把結果寫到別的目錄；如果是同一門課的幾個班，就把名單合併成一份，作業放進同一個目錄，一起評分。",
 	}
 	OutputIsForClass = lang.Text{
 		EN: "%s was not written, because it has the results of a whole class. To add late work, put it into the folder with the other submissions, and use -all. Otherwise give -o a path outside the folder of points.",

@@ -45,12 +45,12 @@ var (
 	NoMarks = lang.Text{EN: "%s: column %d%s counts, and has no marks.", ZH: "%s：按第%d列%s計分，這一列還沒有分數。"}
 	Held    = lang.Text{EN: "held", ZH: "待定"}
 	HeldLab = lang.Text{
-		EN: "%s: the points of these students are held: %s\nUnless another note says how to release them, read the notes in %[1]s.csv. Then grade again, or enter the points that you award in %[3]s, as in this example:\n  id,assignment,points,penalty\n  %[4]s,%[1]s,85,",
-		ZH: "%s：這些學生的成績待定：%s\n如果其他提示沒有說明處理辦法，就先看%[1]s.csv裡的備註，然後重新評分，或者把你決定給的分數寫進%[3]s，例如：\n  id,assignment,points,penalty\n  %[4]s,%[1]s,85,",
+		EN: "%s: the points of these students are held: %s\nUnless another note says how to release them, read the notes in %[1]s.csv. Then grade again, or enter the points that you award in %[3]s, with your number in place of POINTS:\n  id,assignment,points,penalty\n  %[4]s,%[1]s,POINTS,",
+		ZH: "%s：這些學生的成績待定：%s\n如果其他提示沒有說明處理辦法，就先看%[1]s.csv裡的備註，然後重新評分，或者把你決定給的分數寫進%[3]s，格式如下，POINTS要換成分數：\n  id,assignment,points,penalty\n  %[4]s,%[1]s,POINTS,",
 	}
 	HeldExam = lang.Text{
-		EN: "%s: the points of these students are held, because their mark is missing, deferred or in doubt: %s\nGive each of them one mark in %[1]s.csv. For an absence, write \"absent\", and remove any remark about a deferral. A 0 next to a remark or to other columns may stand for an unmarked paper, so enter a real 0 in %[3]s, where you can also give any other points. That file takes precedence, so replace any ? there too:\n  id,assignment,points,penalty\n  %[4]s,%[1]s,85,",
-		ZH: "%s：這些學生因為缺少分數、緩考或者分數存疑，成績待定：%s\n在%[1]s.csv裡給每人填一個分數；缺考的填「缺考」，並刪掉同一行裡有關緩考的備註。0分旁邊如果有備註或者別的列，可能只是還沒批改，所以確實得0分的要寫進%[3]s，其他分數也可以寫在那裡。成績以那個檔案為準，所以其中的問號也要改成分數：\n  id,assignment,points,penalty\n  %[4]s,%[1]s,85,",
+		EN: "%s: the points of these students are held, because their mark is missing, deferred or in doubt: %s\nGive each of them one mark in %[1]s.csv. For an absence, write \"absent\", and remove any remark about a deferral. A 0 next to a remark or to other columns may stand for an unmarked paper, so enter a real 0 in %[3]s, where you can also give any other points. That file takes precedence, so replace any ? there too. Put your number in place of POINTS:\n  id,assignment,points,penalty\n  %[4]s,%[1]s,POINTS,",
+		ZH: "%s：這些學生因為缺少分數、緩考或者分數存疑，成績待定：%s\n在%[1]s.csv裡給每人填一個分數；缺考的填「缺考」，並刪掉同一行裡有關緩考的備註。0分旁邊如果有備註或者別的列，可能只是還沒批改，所以確實得0分的要寫進%[3]s，其他分數也可以寫在那裡。成績以那個檔案為準，所以其中的問號也要改成分數。格式如下，POINTS要換成分數：\n  id,assignment,points,penalty\n  %[4]s,%[1]s,POINTS,",
 	}
 	HeldWithoutFile = lang.Text{
 		EN: "These assignments have no file, and are held because their marks may be in a file that does not count: %s\nIf one of the following has such marks, save it as CSV under that assignment's name, such as exam.csv. Move the others out of the folder:\n  %s",
@@ -131,6 +131,10 @@ var (
 		EN: "The best mark in %s is %g. Marks count as points out of 100, so convert them if they have another scale.",
 		ZH: "%s裡的最高分只有%g。所有分數都按百分制計算，如果不是百分制，需要先換算。",
 	}
+	HeldWithoutRow = lang.Text{
+		EN: "%s has no row for these students, who are held unless you decide otherwise: %s\nIf grading wrote the file, grade again with the current class list. If you typed it, correct the ID in the row that has their points, or give them 0 with a row that has only the ID.",
+		ZH: "%s裡沒有這些學生的記錄，除非另有調整，否則成績待定：%s\n如果這個檔案是評分生成的，就用現在的名單重新評分。如果是手工填寫的，就找到記著他們分數的那一行，改正學號；沒交作業的，加一行只寫學號，按0分計算。",
+	}
 	NoRows = lang.Text{
 		EN: "%s has no row for these students, who get 0 unless you decide otherwise: %s",
 		ZH: "%s裡沒有這些學生的成績，除非另有調整，否則以0分計算：%s",
@@ -162,16 +166,16 @@ var (
 		ZH: "%s裡有%d行的學號不在名單裡。核對學號，或者刪掉這一行。",
 	}
 	WrongNames = lang.Text{
-		EN: "%s has rows with one student's ID and another's name (%d in all). If only some columns were sorted, the marks may have moved too. Correct the rows from the papers, or from an earlier copy of the file.",
-		ZH: "%s裡有%d行的學號和姓名不屬於同一位學生。如果排序時只選了部分列，分數也可能錯位。對照試卷或者排序前的檔案，改正這些行。",
+		EN: "%s has rows with one student's ID and another's name (%d in all). If only some columns were sorted, the marks may have moved too. Correct the rows from the papers, or from an earlier copy of the file. If these IDs are someone else's, such as a partner's, rename their column, and head the students' own \"id\".",
+		ZH: "%s裡有%d行的學號和姓名不屬於同一位學生。如果排序時只選了部分列，分數也可能錯位。對照試卷或者排序前的檔案，改正這些行。如果這一列學號是別人的，例如同組同學的，就給它換個表頭，再把學生本人那一列的表頭寫成「學號」。",
 	}
 	IDsAsNumbers = lang.Text{
-		EN: "%[1]s has IDs that match no student, because a spreadsheet has treated them as numbers, in this file or in the class list. Format the column to keep IDs as text, and enter them again.",
-		ZH: "%[1]s裡有學號對不上任何學生：這個檔案或名單裡的學號被Excel或WPS當成了數字，丟了開頭的0，或者變成了科學計數法。把這一列的格式設為「文本」，再重新填入學號。",
+		EN: "%[1]s has IDs that match no student, because a spreadsheet has treated them as numbers, in this file or in the class list. Format the column to keep IDs as text, and enter them again. If grading wrote this file, do that only in the class list, and grade again.",
+		ZH: "%[1]s裡有學號對不上任何學生：這個檔案或名單裡的學號被Excel或WPS當成了數字，丟了開頭的0，或者變成了科學計數法。把這一列的格式設為「文本」，再重新填入學號。如果這個檔案是評分生成的，就不要改它，確認名單無誤後重新評分。",
 	}
 	NotInClass = lang.Text{
-		EN: "These rows do not count, because they have no ID from the class list (%[2]d in all). If one is a student's, correct the ID. Each ID is listed once, even if it is in several files.",
-		ZH: "下面%[2]d行裡沒有名單上的學號，所以沒有計入成績。如果其中有本班的學生，就改正學號。同一個學號即使出現在幾個檔案裡，也只列出一次。",
+		EN: "These rows do not count, because they have no ID from the class list (%[2]d in all). Each ID is listed once, even if it is in several files. If a row with points is a student's, correct its ID. If a row names a submission that was not graded, follow the note in that row, and grade again.",
+		ZH: "下面%[2]d行裡沒有名單上的學號，所以沒有計入成績。同一個學號即使出現在幾個檔案裡，也只列出一次。有分數的行如果屬於本班的學生，就改正學號；記著未評分作業的行，按那一行的備註處理，再重新評分。",
 	}
 	SkippedRows = lang.Text{
 		EN: "These rows of %[1]s were skipped, because they do not look like students. If one is, give it a valid ID and a name.",
