@@ -54,6 +54,9 @@ var (
 	// problemHeading matches the heading of the marks for one problem, such as "Q1" or 第一題.
 	problemHeading = inBothScripts(`\d|題`)
 
+	// fileHeading matches the heading of the submissions' names, which shows that grading has written a sheet.
+	fileHeading = inBothScripts(`^(` + texts.FileColumn.EN + `|` + texts.FileColumn.ZH + `)$`)
+
 	// maximumLabel matches the label of a row that gives each column's maximum.
 	maximumLabel = inBothScripts(`滿分|分值|^max(imum)?\.?(points|score|marks?)?$|possible|outof|fullmark`)
 )

@@ -43,7 +43,7 @@ func TestOnlyATypedFileOfAReplacementMayLeaveOutAStudent(t *testing.T) {
 		"student,points\n01,100": "60.0 50.0",
 		"学号,总分,备注\n01,100,":      "60.0 50.0",
 		"01,100\n2,100":          "60.0 held",
-		"student,points,tasks,file,notes\n01,100,55,a.zip,": "60.0 held",
+		"Student,Points,Tasks,File,Notes\n01,100,55,a.zip,": "60.0 held",
 		"学号;总分;文件;备注\n01;100;a.zip;":                        "60.0 held",
 		"學號,總分,檔案,備註\n01,100,a.zip,":                        "60.0 held",
 	} {

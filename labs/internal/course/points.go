@@ -8,7 +8,6 @@ import (
 	"strconv"
 	"strings"
 
-	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/labs/internal/texts"
 
 	"golang.org/x/text/width"
@@ -67,7 +66,7 @@ func readPoints(file string, w Weight, class roster, notes *notes) (map[int]floa
 
 	// Grading writes a row for everybody in the class, so a student without one may have work that was never graded.
 	// A teacher who types the file of a replacement, though, lists only the few who handed it in.
-	mayLackRows := w.IsReplacement && !s.isFromGrading() && !hasDamagedIDs
+	mayLackRows := w.IsReplacement && !s.headings.has(fileHeading) && !hasDamagedIDs
 	advice := texts.HeldWithoutRow
 	if mayLackRows {
 		advice = texts.NoRows
@@ -87,13 +86,6 @@ func readPoints(file string, w Weight, class roster, notes *notes) (map[int]floa
 		notes.warn(texts.Errorf(advice, file, strings.Join(withoutRow, " ")))
 	}
 	return marks, nil
-}
-
-// isFromGrading reports whether the sheet has the two headings that end a table of results.
-func (s pointsSheet) isFromGrading() bool {
-	return slices.ContainsFunc(lang.All, func(in lang.Language) bool {
-		return strings.Contains(s.headings.String(), texts.FileColumn.In(in)+","+texts.NotesColumn.In(in))
-	})
 }
 
 // StudentsWithPoints returns the IDs of the students in the class list who have points in file, even held ones.
