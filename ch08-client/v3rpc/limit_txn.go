@@ -14,10 +14,10 @@ import (
 // before checkTxnShape had a chance to reject it. The code in this file therefore measures a
 // transaction while it is still encoded, using a loop instead of recursion.
 
-// txnDepthLimit caps the nesting of transactions, however high --max-txn-ops is set. No client could
-// read the response to a more deeply nested transaction, because protobuf decoders give up at 10,000
-// nested messages and a response has two messages per level.
-const txnDepthLimit = 5000
+// txnDepthLimit caps the nesting of transactions, however high --max-txn-ops is set. Protobuf decoders
+// give up beyond 10,000 nested messages. A request and its response have two messages per level, and
+// the innermost operation takes up to two more, such as the response to a put and its header.
+const txnDepthLimit = 4999
 
 // decodeTxn decodes a request into txn, using gRPC's decoding function dec. It returns an error without
 // decoding the request if measureTxn finds that the transaction is too large.

@@ -52,7 +52,7 @@ func deeperThan(b []byte, levels int) bool {
 // also reject nothing that checkTxnShape would accept after decoding.
 func TestTheDepthOfATransactionIsMeasuredOnItsEncoding(t *testing.T) {
 	require.False(t, deeperThan(nested(1), 1))
-	for _, n := range []int{2, 3, 128, 129, 5000} {
+	for _, n := range []int{2, 3, 128, 129, 4999} {
 		require.False(t, deeperThan(nested(n), n), n)
 		require.True(t, deeperThan(nested(n), n-1), n)
 	}
@@ -111,9 +111,9 @@ func TestTooManyOperationsAreRefusedBeforeDecoding(t *testing.T) {
 		{"very deep", 128, deep, rpctypes.ErrGRPCTooManyOps},
 		// The two bytes encode one empty comparison.
 		{"very wide", 128, bytes.Repeat([]byte{0x0a, 0}, 1_000_000), rpctypes.ErrGRPCTooManyOps},
-		// No client could decode a response with more than 5000 levels (txnDepthLimit).
-		{"as deep as the limit for responses", 1_000_000, nested(5000), nil},
-		{"one level more than that", 1_000_000, nested(5001), rpctypes.ErrGRPCTooManyOps},
+		// No client could decode a response with a put in more than 4999 levels (txnDepthLimit).
+		{"as deep as the limit for responses", 1_000_000, nested(4999), nil},
+		{"one level more than that", 1_000_000, nested(5000), rpctypes.ErrGRPCTooManyOps},
 		{"very deep, many operations allowed", 1_000_000, deep, rpctypes.ErrGRPCTooManyOps},
 	} {
 		t.Run(c.name, func(t *testing.T) {

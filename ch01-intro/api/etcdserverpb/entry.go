@@ -7,7 +7,6 @@ import (
 
 	"github.com/planetscale/vtprotobuf/protohelpers"
 	"google.golang.org/protobuf/encoding/protowire"
-	"google.golang.org/protobuf/proto"
 )
 
 // DecodeRaftEntry decodes the request in a normal Raft entry. In etcd 3.4, an entry holds either an
@@ -44,7 +43,7 @@ func decodeInternal(data []byte) (*InternalRaftRequest, *Request, error) {
 	err := raftReq.UnmarshalVT(data)
 	if errors.Is(err, protohelpers.ErrRecursionDepth) {
 		// With a high --max-txn-ops, etcd 3.4 commits transactions of any depth, and every member must apply them.
-		err = proto.UnmarshalOptions{RecursionLimit: len(data)}.Unmarshal(data, raftReq)
+		raftReq, err = decodeDeep(data)
 	}
 	if err != nil {
 		return nil, nil, err
@@ -58,6 +57,34 @@ func decodeInternal(data []byte) (*InternalRaftRequest, *Request, error) {
 		return nil, nil, fmt.Errorf("embedded v2 request: %w", err)
 	}
 	return raftReq, v2, nil
+}
+
+// decodeDeep is like UnmarshalVT, but accepts a transaction of any depth. It decodes one field at a time,
+// because the generated code applies the default limit to the transaction, whatever limit the enclosing
+// message has. Package proto is no alternative, because it rejects a user name that is not valid UTF-8.
+func decodeDeep(data []byte) (*InternalRaftRequest, error) {
+	const fieldTxn = 6
+	r := &InternalRaftRequest{Txn: new(TxnRequest)}
+	for len(data) > 0 {
+		num, wireType, size := protowire.ConsumeField(data)
+		if size < 0 {
+			return nil, protowire.ParseError(size)
+		}
+
+		var err error
+		if num == fieldTxn && wireType == protowire.BytesType {
+			_, _, tagSize := protowire.ConsumeTag(data)
+			txn, _ := protowire.ConsumeBytes(data[tagSize:])
+			err = r.Txn.unmarshalVTDepth(txn, size)
+		} else {
+			err = r.UnmarshalVT(data[:size])
+		}
+		if err != nil {
+			return nil, err
+		}
+		data = data[size:]
+	}
+	return r, nil
 }
 
 // MayBeV2 reports whether an entry may contain a v2 request. Rather than decoding the entry, it only

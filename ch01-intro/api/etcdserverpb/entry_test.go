@@ -159,15 +159,24 @@ func FuzzDecodeRaftEntry(f *testing.F) {
 }
 
 // With a high --max-txn-ops, a committed entry can be nested more deeply than protobuf decoders allow by default.
+// Its other fields must be decoded as in any entry. In particular, a user's name does not have to be valid UTF-8.
 func TestAnEntryIsDecodedHoweverDeeplyItIsNested(t *testing.T) {
-	txn := &TxnRequest{}
-	for range protowire.DefaultRecursionLimit / 2 {
-		txn = &TxnRequest{Success: []*RequestOp{{Request: &RequestOp_RequestTxn{RequestTxn: txn}}}}
-	}
-	data, err := (&InternalRaftRequest{Txn: txn}).MarshalVT()
-	require.NoError(t, err)
+	for _, levels := range []int{4999, 5000, 5001, 100_000} {
+		op := &RequestOp{Request: &RequestOp_RequestPut{RequestPut: &PutRequest{Key: []byte("a")}}}
+		for range levels {
+			op = &RequestOp{Request: &RequestOp_RequestTxn{RequestTxn: &TxnRequest{Success: []*RequestOp{op}}}}
+		}
+		for _, user := range []string{"joe", "jos\xe9"} {
+			want := &InternalRaftRequest{ID: 1, Txn: op.GetRequestTxn(), Header: &RequestHeader{ID: 2, Username: user}}
+			data, err := want.MarshalVTStrict()
+			require.NoError(t, err)
 
-	decoded, _, err := DecodeRaftEntry(data)
-	require.NoError(t, err)
-	require.True(t, txn.EqualVT(decoded.GetTxn()))
+			got, _, err := DecodeRaftEntry(data)
+			require.NoError(t, err)
+			require.True(t, want.EqualVT(got), "%d levels, user %q", levels, user)
+
+			_, _, err = DecodeRaftEntry(data[:len(data)-1])
+			require.Error(t, err, "the header is truncated")
+		}
+	}
 }
