@@ -28,6 +28,13 @@ const (
 	// headerBytes is the maximum size of a request header.
 	headerBytes = 64 << 10
 
+	// connectionWindowBytes is the flow control window of an HTTP/2 connection that net/http serves.
+	// Unlike gRPC's own transport, net/http counts data against this window until a handler reads it. A
+	// stream whose handler has stopped reading holds up to 1 MiB, so with the default window of 1 MiB,
+	// one such stream would block every other call on the connection. The window allocates no memory.
+	// net/http documents a maximum of 4 MiB, but accepts more.
+	connectionWindowBytes = 1 << 30
+
 	// httpDrainTimeout is how long HTTP requests in progress may take to finish when the server
 	// stops.
 	httpDrainTimeout = 500 * time.Millisecond
@@ -54,6 +61,7 @@ func New(lg *slog.Logger, g *grpc.Server, clientHTTP http.Handler) *Server {
 		return context.WithValue(ctx, connKey{}, c)
 	}
 
+	s.client.HTTP2 = &http.HTTP2Config{MaxReceiveBufferPerConnection: connectionWindowBytes}
 	s.client.Protocols = new(http.Protocols)
 	s.client.Protocols.SetHTTP1(true)
 	s.client.Protocols.SetHTTP2(true)
@@ -65,7 +73,7 @@ func New(lg *slog.Logger, g *grpc.Server, clientHTTP http.Handler) *Server {
 // serves. The gRPC server has a separate limit. SetMaxStreams must be called before any listener is
 // added.
 func (s *Server) SetMaxStreams(n uint32) {
-	s.client.HTTP2 = &http.HTTP2Config{MaxConcurrentStreams: int(min(n, math.MaxInt32))}
+	s.client.HTTP2.MaxConcurrentStreams = int(min(n, math.MaxInt32))
 }
 
 type connKey struct{}
