@@ -286,9 +286,12 @@ func (l Language) tryRuntime(
 		return "", "", err
 	}
 	if len(l.Runtime) > 1 {
-		output, err := exec.CommandContext(ctx, program, l.Runtime[1:]...).Output()
+		var stderr limitedBuffer // where a version manager explains why it cannot start the program
+		cmd := exec.CommandContext(ctx, program, l.Runtime[1:]...)
+		cmd.Stderr = &stderr
+		output, err := cmd.Output()
 		if err != nil {
-			return "", "", fmt.Errorf("%s%w", output, err)
+			return "", "", fmt.Errorf("%s%s%w", output, stderr, err)
 		}
 		runtime = strings.TrimSpace(string(output))
 	}

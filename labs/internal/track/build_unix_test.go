@@ -67,3 +67,17 @@ func TestPythonReportsSyntaxErrorsInUTF8(t *testing.T) {
 	_, err := all.Local(t.Context(), chineseWorkspace(t, "python", "main.py", `print("任期"`))
 	require.ErrorContains(t, err, "任期")
 }
+
+// A version manager, such as asdf or rustup, puts a program of its own on the PATH. If no version has been
+// selected, that program explains the problem on standard error.
+func TestAVersionManagersExplanationIsShown(t *testing.T) {
+	all, err := ReadLanguages("../../..")
+	require.NoError(t, err)
+	bin := t.TempDir()
+	const shim = "#!/bin/sh\necho 'run rustup default stable' >&2; exit 1"
+	require.NoError(t, os.WriteFile(filepath.Join(bin, "rustc"), []byte(shim), 0o755))
+	t.Setenv("PATH", bin)
+
+	_, err = all.Local(t.Context(), chineseWorkspace(t, "rust", "main.rs", ""))
+	require.ErrorContains(t, err, "run rustup default stable")
+}
