@@ -163,3 +163,14 @@ func TestJavaWritesUTF8(t *testing.T) {
 		require.ErrorContains(t, err, "任期")
 	})
 }
+
+// Node.js takes the kind of a module from the nearest package.json, which may belong to a project around the workspace.
+func TestTheJavaScriptStarterRunsInsideAProjectOfESModules(t *testing.T) {
+	all, _ := installed(t, "javascript")
+	project := t.TempDir()
+	require.NoError(t, write(project, Files{"package.json": []byte(`{"type": "module"}`)}))
+	workspace := filepath.Join(project, "myetcd")
+	require.NoError(t, create(t.Context(), workspace, "javascript", "../../.."))
+
+	require.Empty(t, outputOf(t, all, workspace))
+}
