@@ -93,7 +93,7 @@ var firstSteps = map[string]struct {
 				kvs.push(kv.with("value", r["value"].string()).with("mod", self.revision).with("version", version));
 			}
 			node::respond(r["id"].number(),
-				object! {"revision": self.revision, "count": old.len() as i64, "kvs": old});`,
+				object! {"revision": self.revision, "count": old.len(), "kvs": old});`,
 	}},
 	"cpp": {main: "main.cpp", edits: []string{
 		`files) {}`, `files) {

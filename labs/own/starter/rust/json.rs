@@ -81,7 +81,15 @@ macro_rules! conversions {
         })*
     };
 }
-conversions!(bool => Bool, i64 => Number, &str => String, String => String);
+
+// The list includes i32 because that is the type of a bare literal, such as the 3 in `"term": 3`.
+conversions!(bool => Bool, i32 => Number, i64 => Number, &str => String, String => String);
+
+impl From<usize> for Json {
+    fn from(value: usize) -> Json {
+        Json::Number(value as i64)
+    }
+}
 
 impl<T: Into<Json>> From<Vec<T>> for Json {
     fn from(items: Vec<T>) -> Json {
