@@ -57,8 +57,8 @@ var ruleHints = map[*rule]lang.Text{
 		ZH: "失敗報告指出了哪一項用量超過上限。節點的哪種動作會增加這項用量？這個動作每次都有必要嗎？",
 	},
 	theModel: {
-		EN: "Find the first field in which your response differs from the expected one. What does PROTOCOL.md say about that field, and which of the earlier requests should have affected it?",
-		ZH: "對比你的回應和預期的回應，找出第一個不同的欄位。PROTOCOL.md對這個欄位是怎麼規定的？之前的哪些請求會影響它的值？",
+		EN: "Find the first field in which your response differs from the expected one. What does PROTOCOL.md say about that field, and which of the earlier requests should have affected it? If a range has the wrong keys, or has them in the wrong order, does your code compare keys by their UTF-8 bytes? Your language may compare strings differently.",
+		ZH: "對比你的回應和預期的回應，找出第一個不同的欄位。PROTOCOL.md對這個欄位是怎麼規定的？之前的哪些請求會影響它的值？如果範圍內的鍵不對，或者順序不對，看看你是不是按UTF-8編碼逐位元組比較鍵的。有些語言預設不是這樣比較字串的。",
 	},
 	liveness: {
 		EN: "Which node should have acted next, and what is it waiting for? If that is a message that was lost, who sends it again? If the same exchange keeps repeating, what should change from one attempt to the next?",
