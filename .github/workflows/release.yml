@@ -18,6 +18,9 @@ jobs:
         with:
           go-version: stable
           check-latest: true
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       - run: go test ./...
       - uses: goreleaser/goreleaser-action@v6
         with:
