@@ -77,8 +77,8 @@ func (c Class) Grade(ctx context.Context, dir string) (Table, error) {
 
 	var dropped []string
 	for _, row := range table {
-		if row.Problem != "" {
-			fmt.Fprintf(c.Progress, "%s  %s\n", report.Printable(row.name()), row.Problem)
+		if note := cmp.Or(row.Problem, row.doubt); note != "" {
+			fmt.Fprintf(c.Progress, "%s  %s\n", report.Printable(row.name()), note)
 		}
 		if row.File == "" && slices.Contains(c.HadPoints, row.Student) {
 			dropped = append(dropped, row.Student)

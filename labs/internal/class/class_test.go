@@ -42,13 +42,13 @@ func TestEveryStudentAndEveryFileHasARow(t *testing.T) {
 	var written strings.Builder
 	require.NoError(t, table.CSV(&written, lang.English))
 	require.Equal(t, "\ufeff"+`student,points,file,notes
-ann,0,ANN,"The name of the submission says ann, but the ID inside it is bob. Check whose work it is."
+ann,0,ANN,"The name of the submission says ann, but the ID inside it is bob. Check whose work it is. The ID inside counts, unless the name is only an ID, such as ann.zip."
 bob,0,first,2 submissions claim to be from this student. Remove or rename the wrong ones.
 bob,0,second,2 submissions claim to be from this student. Remove or rename the wrong ones.
 cy,,,Nothing was handed in.
-,,'=1+1.zip,"Not graded: it does not match any student in the class. If it holds the whole class's work, unpack it, so that each submission is directly in this folder. If its student is not in the class list yet, add them. Otherwise, rename it to the student's ID. Then grade again."
+,,'=1+1.zip,"Not graded: it does not match any student in the class. Add its student to the class list, or rename it to their ID, and grade again. If they have dropped out, remove it. If it holds the whole class's work, unpack it, so that each submission is directly in this folder."
 ,,cy,"Not graded: it is for lab ""3A""."
-,,unknown,"Not graded: it does not match any student in the class. If it holds the whole class's work, unpack it, so that each submission is directly in this folder. If its student is not in the class list yet, add them. Otherwise, rename it to the student's ID. Then grade again."
+,,unknown,"Not graded: it does not match any student in the class. Add its student to the class list, or rename it to their ID, and grade again. If they have dropped out, remove it. If it holds the whole class's work, unpack it, so that each submission is directly in this folder."
 `, written.String())
 	require.Len(t, headings(nil, lang.Traditional), len(table[0].cells(nil)))
 }
@@ -136,6 +136,20 @@ func TestAnUnfinishedSubmissionHoldsOnlyItsRowAndIsGradedAgain(t *testing.T) {
 			require.Equal(t, "40", bob.points(), name)
 		}
 	}
+}
+
+// The teacher has renamed a submission with a wrong ID, but in a way that leaves the points with the wrong student.
+func TestADoubtAboutTheOwnerIsShownWhileGrading(t *testing.T) {
+	dir := t.TempDir()
+	require.NoError(t, os.CopyFS(dir, fstest.MapFS{"lab-2A-ann/.lab.json": {Data: []byte(`{"student": "bob"}`)}}))
+	var shown strings.Builder
+	c := Class{
+		Subject: &failsOnce{}, Students: []string{"ann", "bob"},
+		Root: "../../..", Journal: t.TempDir() + "/journal", Progress: &shown,
+	}
+	_, err := c.Grade(t.Context(), dir)
+	require.NoError(t, err)
+	require.Regexp(t, `bob  lab-2A-ann  .*such as ann.zip`, shown.String())
 }
 
 // The table has one column for the points of each check, here "put" and "ranges". Ann's grading has not finished, so

@@ -73,16 +73,16 @@ var (
 	}
 	OtherLab = lang.Text{EN: "Not graded: it is for lab %.10q.", ZH: "未評分：這是實驗%.10q的作業。"}
 	NoOwner  = lang.Text{
-		EN: "Not graded: it does not match any student in the class. If it holds the whole class's work, unpack it, so that each submission is directly in this folder. If its student is not in the class list yet, add them. Otherwise, rename it to the student's ID. Then grade again.",
-		ZH: "未評分：在名單中找不到這份作業對應的學生。如果裡面是全班的作業，就先解壓，把每份作業直接放在這個目錄下；如果這位學生還不在名單裡，就加進名單；否則把它的檔名改成學號。然後重新評分。",
+		EN: "Not graded: it does not match any student in the class. Add its student to the class list, or rename it to their ID, and grade again. If they have dropped out, remove it. If it holds the whole class's work, unpack it, so that each submission is directly in this folder.",
+		ZH: "未評分：在名單中找不到這份作業對應的學生。把這位學生加進名單，或者把檔名改成他的學號，再重新評分。已經退課的，把作業移走即可。如果裡面是全班的作業，就先解壓，把每份作業直接放在這個目錄下。",
 	}
 	GuessedOwner = lang.Text{
 		EN: "Credited to %s only because the name of the submission contains that ID.",
 		ZH: "這份作業記在%s名下，唯一的依據是檔名中含有這個學號。",
 	}
 	TwoOwners = lang.Text{
-		EN: "The name of the submission says %s, but the ID inside it is %s. Check whose work it is.",
-		ZH: "檔名中的學號是%s，作業裡記錄的卻是%s。需要核實這是誰的作業。",
+		EN: "The name of the submission says %s, but the ID inside it is %s. Check whose work it is. The ID inside counts, unless the name is only an ID, such as %[1]s.zip.",
+		ZH: "檔名中的學號是%s，作業裡記錄的卻是%s。需要核實這是誰的作業。檔名只有學號時（如%[1]s.zip）以檔名為準，否則以作業裡的記錄為準。",
 	}
 	NotHandedIn   = lang.Text{EN: "Nothing was handed in.", ZH: "未交作業。"}
 	HandedInTwice = lang.Text{

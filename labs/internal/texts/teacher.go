@@ -108,8 +108,8 @@ var (
 	}
 
 	NoIDs = lang.Text{
-		EN: "%s has no ID from the class list. Give each student a row like %s,85: the ID, a comma, and 0 to 100 points. If the file is not about this class, or has no students yet, move it out of the folder.",
-		ZH: "%s裡沒有名單上的任何一個學號。每位學生應該佔一行，格式如%s,85：學號、逗號、0到100之間的分數。如果它不是這個班的成績，或者還沒有填，就先移出這個目錄。",
+		EN: "%s has no ID from the class list. Give each student a row like %s,85: the ID, a comma, and 0 to 100 points. If the file is not about this class, or has no students yet, move it out of the folder. If grading wrote it, grade again with this class list.",
+		ZH: "%s裡沒有名單上的任何一個學號。每位學生應該佔一行，格式如%s,85：學號、逗號、0到100之間的分數。如果它不是這個班的成績，或者還沒有填，就先移出這個目錄；如果是評分生成的，就用這份名單重新評分。",
 	}
 	WhichColumn = lang.Text{
 		EN: "It is not clear which column of %.120q counts. Head exactly one column \"points\", and the IDs \"id\". That column must be out of 100, because nothing is scaled, so convert it first if it is not.",
@@ -132,8 +132,8 @@ var (
 		ZH: "%s裡的最高分只有%g。所有分數都按百分制計算，如果不是百分制，需要先換算。",
 	}
 	HeldWithoutRow = lang.Text{
-		EN: "%s has no row for these students, who are held unless you decide otherwise: %s\nIf grading wrote the file, grade again with the current class list. If you typed it, correct the ID in the row that has their points, or give them 0 with a row that has only the ID.",
-		ZH: "%s裡沒有這些學生的記錄，除非另有調整，否則成績待定：%s\n如果這個檔案是評分生成的，就用現在的名單重新評分。如果是手工填寫的，就找到記著他們分數的那一行，改正學號；沒交作業的，加一行只寫學號，按0分計算。",
+		EN: "%s has no row for these students, who are held unless decisions.csv gives them points: %s\nIf grading wrote the file, grade again with the current class list. If you typed it, correct the ID in the row that has their points, or give them 0 with a row that has only the ID.",
+		ZH: "%s裡沒有這些學生的記錄，除非decisions.csv裡給了分數，否則成績待定：%s\n如果這個檔案是評分生成的，就用現在的名單重新評分。如果是手工填寫的，就改正他們的分數所在行的學號；沒交作業的，加一行只寫學號，按0分計算。",
 	}
 	NoRows = lang.Text{
 		EN: "%s has no row for these students, who get 0 unless you decide otherwise: %s",
@@ -158,8 +158,8 @@ var (
 		ZH: "%s裡有%d個分數無法識別。要填0到100之間的數字或「缺考」；緩考或者還沒批改，就填問號。如果成績在別的列，就把那一列的表頭寫成「points」。",
 	}
 	BadDecisions = lang.Text{
-		EN: "%s has rows that are not a valid decision (%d in all). Each needs an assignment as the timetable names it, such as 2A or exam, and points, a penalty, or both, from 0 to 100 and under their headings. Points replace the mark, so write the new total, not +5. The penalty is a percentage, so a fifth is 20, not 0.2.",
-		ZH: "%s裡有%d行無法識別。作業要寫課表裡的名稱，如2A或exam；分數和扣分比例至少要填一項，都在0到100之間，並且對準表頭。這裡的分數會取代原來的分數，所以要寫加分後的結果，不能寫+5。扣兩成要寫20，不能寫0.2。",
+		EN: "%s has rows that are not a valid decision (%d in all). Each needs an assignment as the timetable names it, such as 2A or exam, and points, a penalty, or both, as numbers from 0 to 100 and under their headings. Points replace the mark, so write the new total, not +5. The penalty is a percentage, so a fifth is 20, not 0.2.",
+		ZH: "%s裡有%d行無法識別。作業要寫課表裡的名稱，如2A或exam；分數和扣分比例至少要填一項，都是0到100之間的數字，並且對準表頭。這裡的分數會取代原來的分數，所以要寫加分後的結果，不能寫+5。扣兩成要寫20，不能寫0.2。",
 	}
 	UnknownInDecisions = lang.Text{
 		EN: "%s has rows whose ID is not in the class (%d in all). Correct the ID, or delete the row.",
@@ -175,7 +175,7 @@ var (
 	}
 	NotInClass = lang.Text{
 		EN: "These rows do not count, because they have no ID from the class list (%[2]d in all). Each ID is listed once, even if it is in several files. If a row with points is a student's, correct its ID. If a row names a submission that was not graded, follow the note in that row, and grade again.",
-		ZH: "下面%[2]d行裡沒有名單上的學號，所以沒有計入成績。同一個學號即使出現在幾個檔案裡，也只列出一次。有分數的行如果屬於本班的學生，就改正學號；記著未評分作業的行，按那一行的備註處理，再重新評分。",
+		ZH: "下面%[2]d行裡沒有名單上的學號，所以沒有計入成績。同一個學號即使出現在幾個檔案裡，也只列出一次。有分數的行如果屬於本班的學生，就改正學號；如果某一行是未評分的作業，就按它的備註處理，再重新評分。",
 	}
 	SkippedRows = lang.Text{
 		EN: "These rows of %[1]s were skipped, because they do not look like students. If one is, give it a valid ID and a name.",
