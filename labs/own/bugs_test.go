@@ -98,10 +98,12 @@ func BenchmarkClassicBugs(b *testing.B) {
 	}
 }
 
-// build builds the reference node with the bug b planted in it, and returns the path of the executable.
-func build(t testing.TB, b classicBug) string {
+// build builds the reference node with the given bugs planted in it, and returns the path of the executable.
+func build(t testing.TB, mistakes ...classicBug) string {
 	o, dir := overlay.New(clone), t.TempDir()
-	require.NoError(t, b.Plant(o))
+	for _, b := range mistakes {
+		require.NoError(t, b.Plant(o))
+	}
 	flags, err := o.Write(dir)
 	require.NoError(t, err)
 

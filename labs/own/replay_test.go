@@ -6,12 +6,14 @@ import (
 	"os"
 	"os/exec"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/testenv"
 	"insideetcd/ch02-raft/sim"
 	"insideetcd/ch02-raft/sim/record"
@@ -85,6 +87,17 @@ func TestAReplayEndsInTheStateThatTheTerminalReports(t *testing.T) {
 		Package: "labs/own/reference", File: "main.go",
 		Find: "s.raft.Tick()", Replace: `s.raft.Tick(); if s.Status().Term > 1 { panic("a second term") }`,
 	}
+	mistakes["rejects-puts"] = planted.Bug{
+		Package: "labs/own/node", File: "model.go",
+		Find: "return ResponseOf(s.Do(r.Message()))",
+		Replace: `if r.Op == "put" && s.Rev() > 3 { return Response{Error: LeaseExists} }
+			return ResponseOf(s.Do(r.Message()))`,
+	}
+	mistakes["cannot-restart"] = planted.Bug{
+		Package: "labs/own/reference", File: "main.go",
+		Find:    "func start(cfg node.Start) node.Node {",
+		Replace: `func start(cfg node.Start) node.Node { if len(cfg.Files) > 0 { panic("old files") }`,
+	}
 
 	for _, c := range []struct {
 		mistake string
@@ -96,24 +109,142 @@ func TestAReplayEndsInTheStateThatTheTerminalReports(t *testing.T) {
 		{"panics", 2, []string{"failover", "chaos"}},
 		{"ch02-majority-of-even-sizes", 2, []string{"chaos"}},
 		{"own-no-sync", 4, []string{"restart"}},
+		{"cannot-restart", 4, []string{"restart"}},
+		{"rejects-puts", 4, []string{"restart"}},
+		{"ch01-compacted-revision-unreadable", 1, []string{"past"}},
+		{"own-lease-ends-at-a-restart", 7, []string{"renewals"}},
 	} {
 		program := build(t, classicBug{Bug: mistakes[c.mistake]})
-		launch := func(string) (*exec.Cmd, error) { return exec.Command(program, "-early"), nil }
 		for _, check := range c.checks {
 			t.Run(c.mistake+"/"+check, func(t *testing.T) {
-				trial := track.Trial{Stage: c.stage, Check: check, Seed: 1, Runs: 160, Workers: 2, Shrink: true, Launch: launch}
-				v, err := judge.Judge{}.Try(t.Context(), trial)
-				require.NoError(t, err)
-				require.NotNil(t, v.Failure)
-				replay, err := record.Read(bytes.NewReader(v.Failure.Recording))
-				require.NoError(t, err)
-
-				require.Equal(t, len(replay.Steps)-1, replay.Start)
-				assert.Equal(t, reportedState(v.Failure), drawnState(replay.Steps[replay.Start]))
-				firstLine, _, _ := strings.Cut(v.Failure.Detail, "\n")
-				assert.Contains(t, replay.Texts[replay.Steps[replay.Start].Story].EN, firstLine)
-				checkCaptions(t, replay)
+				f, replay := checkReplay(t, program, track.Trial{Stage: c.stage, Check: check, Seed: 1})
+				assert.Empty(t, gaps(replay), "the run is short enough to be replayed in full")
+				assert.Equal(t, reportedDiskEvents(f), drawnDiskEvents(replay))
 			})
+		}
+	}
+}
+
+// A follower acknowledges entries that a crash then takes from it, and its leader never sends them again. The judge
+// waits for thousands of heartbeats before it gives up, and they must not crowd the crash out of the replay.
+func TestAReplayOfAStuckClusterShowsTheCause(t *testing.T) {
+	testenv.Long(t)
+	mistakes, err := planted.ByID(os.DirFS(clone))
+	require.NoError(t, err)
+	manyHeartbeats := planted.Bug{
+		Package: "labs/own/reference", File: "main.go",
+		Find: "s.raft.Tick()", Replace: `s.raft.Tick(); for range 5 { if s.Status().Role == "leader" { s.raft.Tick() } }`,
+	}
+	program := build(t, classicBug{Bug: mistakes["ch02-reply-before-save"]}, classicBug{Bug: manyHeartbeats})
+
+	f, replay := checkReplay(t, program, track.Trial{Stage: 4, Check: "chaos", Seed: 3})
+	require.Equal(t, "liveness", f.Rule)
+	hasCrash := slices.ContainsFunc(replay.Texts, func(text lang.Text) bool { return strings.Contains(text.EN, "crashes") })
+	assert.True(t, hasCrash)
+	assert.Equal(t, reportedDiskEvents(f), drawnDiskEvents(replay))
+
+	gap := replay.Start - 1
+	require.Equal(t, []int{gap}, gaps(replay))
+	assert.Equal(t, replay.Steps[gap-1].Nodes, replay.Steps[replay.Start].Nodes, "no change may be left out")
+	for _, m := range replay.Messages {
+		assert.False(t, m.Sent < gap && m.Ended == 0, "message %d would be drawn in flight at the failure", m.Seq)
+	}
+}
+
+// checkReplay runs a check that program must fail, and compares the replay with the failure report. It returns both.
+func checkReplay(t *testing.T, program string, trial track.Trial) (*track.Failure, record.Recording) {
+	trial.Runs, trial.Workers, trial.Shrink = 160, 2, true
+	trial.Launch = func(string) (*exec.Cmd, error) {
+		return exec.Command(program, fmt.Sprint("-early=", trial.Stage < 6)), nil
+	}
+	v, err := judge.Judge{}.Try(t.Context(), trial)
+	require.NoError(t, err)
+	require.NotNil(t, v.Failure)
+	replay, err := record.Read(bytes.NewReader(v.Failure.Recording))
+	require.NoError(t, err)
+
+	require.Equal(t, len(replay.Steps)-1, replay.Start)
+	last := replay.Steps[replay.Start]
+	assert.Equal(t, reportedState(v.Failure), drawnState(last))
+	firstLine, _, _ := strings.Cut(v.Failure.Detail, "\n")
+	story := replay.Texts[last.Story]
+	assert.Contains(t, story.EN, firstLine)
+	assert.NotRegexp(t, `[.。];`, story.EN+story.ZH)
+	checkCaptions(t, replay)
+	checkResponses(t, v.Failure, replay)
+	return v.Failure, replay
+}
+
+// gaps returns the steps at which a replay says that it leaves something out.
+func gaps(replay record.Recording) (steps []int) {
+	for i, step := range replay.Steps {
+		if strings.Contains(replay.Texts[step.Sentence].EN, "leaves out") {
+			steps = append(steps, i)
+		}
+	}
+	return steps
+}
+
+// reportedDiskEvents returns the starts and the completed syncs in a failure report, as in "S1 synced 3".
+func reportedDiskEvents(f *track.Failure) (events []string) {
+	for _, step := range f.Story {
+		if strings.HasPrefix(step.Lines[0], "start ") {
+			events = append(events, fmt.Sprintf("S%d starts", step.Node))
+		} else if strings.HasPrefix(step.Lines[0], "synced ") {
+			events = append(events, fmt.Sprintf("S%d %s", step.Node, step.Lines[0]))
+		}
+	}
+	return events
+}
+
+var diskEvent = regexp.MustCompile(`^S\d (starts|synced \d+)$`)
+
+// drawnDiskEvents is like reportedDiskEvents, but reads a replay.
+func drawnDiskEvents(replay record.Recording) (events []string) {
+	for _, step := range replay.Steps {
+		for _, line := range step.Lines {
+			if diskEvent.MatchString(line) {
+				events = append(events, line)
+			}
+		}
+	}
+	return events
+}
+
+var respondLine = regexp.MustCompile(`^respond {"id":(\d+)(?:,"error":"(\w+)")?(?:,"revision":(\d+))?`)
+
+// checkResponses checks that the client's box shows the same response to each request as the failure report does. For
+// a watch, that is its first response.
+func checkResponses(t *testing.T, f *track.Failure, replay record.Recording) {
+	type response struct{ err, revision string }
+	reported := map[string]response{}
+	for _, step := range f.Story {
+		for _, line := range step.Lines {
+			if match := respondLine.FindStringSubmatch(line); match != nil {
+				if _, isKnown := reported[match[1]]; !isKnown {
+					reported[match[1]] = response{err: match[2], revision: match[3]}
+				}
+			}
+		}
+	}
+
+	for i, step := range replay.Steps {
+		for _, request := range step.Requests {
+			want, hasResponse := reported[fmt.Sprint(request.ID)]
+			where := fmt.Sprintf("step %d: %+v", i, request)
+			switch {
+			case request.Outcome == "waiting":
+				require.False(t, i == replay.Start && hasResponse, where)
+			case request.Outcome == "unknown": // the client has given up, or the node has crashed
+			case !hasResponse:
+				require.Fail(t, "the report has no such response", where)
+			case want.err != "":
+				require.Equal(t, want.err, request.Response, where)
+			case want.revision == "" || strings.HasPrefix(request.Command, "put "):
+				require.Equal(t, "ok", request.Response, where)
+			default:
+				require.Equal(t, "revision "+want.revision, request.Response, where)
+			}
 		}
 	}
 }

@@ -307,6 +307,9 @@ func newestRequests(history []sim.Op) (requests []Request) {
 		if op.Kind == "put" {
 			command = "put " + op.Key + "=" + op.New
 		}
+		if op.Outcome == sim.Refused {
+			response = op.Seen // the name of the error, if the application has set it
+		}
 
 		requests = append(requests, Request{
 			ID:       op.ID,

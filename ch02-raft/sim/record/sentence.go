@@ -30,6 +30,9 @@ func (r *Recorder) describe(step *Step, command string, history []sim.Op) {
 		case e.Kind == trace.Start && r.Opaque:
 			// The usual line says what the node has found on its disk.
 			step.Lines = append(step.Lines, fmt.Sprintf("S%d starts", e.Node))
+		case e.Kind == trace.Saved && r.Opaque:
+			// Only the ID of the sync is known, and not what it has saved.
+			step.Lines = append(step.Lines, fmt.Sprintf("S%d synced %d", e.Node, e.Value))
 		default:
 			step.Lines = append(step.Lines, Line(e))
 		}

@@ -34,6 +34,7 @@ type operation struct {
 	response *node.Response // nil until the operation is answered
 	from     int            // the node that responded
 	sent     int64          // the time at which the operation began
+	move     int            // the move in which the operation began, or was last repeated or resumed
 	floor    int64          // the highest revision that any client had seen when the operation began
 
 	// began and ended are positions in run.story, the list of everything that has happened. Unlike
@@ -71,6 +72,7 @@ func (r *run) begin(request node.Request, to *member) *operation {
 		request: request,
 		to:      to,
 		sent:    r.now(),
+		move:    r.moves,
 		began:   int64(len(r.story)) + 1,
 		floor:   r.history.Highest(),
 	}
@@ -122,6 +124,7 @@ func (r *run) repeatLastWrite(op *operation, to *member) {
 		r.note(responseLost, op.request.Client)
 		op.to = to
 		op.due = r.now()
+		op.move = r.moves
 		r.open = append(r.open, op)
 	}
 }
@@ -143,6 +146,7 @@ func (r *run) resumeRetries() {
 		if op.pinned {
 			op.pinned = false
 			op.due = r.now()
+			op.move = r.moves
 		}
 	}
 }
@@ -191,6 +195,7 @@ func (r *run) cancel(op *operation) {
 	if c := op.call; c != nil {
 		op.call = nil
 		c.canceled = true
+		r.bench.GiveUp(uint64(c.id))
 		c.at.turn(node.Event{Cancel: &c.id})
 	}
 }
@@ -233,8 +238,23 @@ func (r *run) end(op *operation) {
 	r.open = slices.DeleteFunc(r.open, func(other *operation) bool { return other == op })
 }
 
-// receive handles a response that node m sent to a client. It also passes the outcome to the simulator
-// (m.host), which keeps its own record of each request.
+// showResponse passes a response to the simulator, whose record of the requests is what a replay shows. The simulator
+// keeps only the first response to a request, and none that arrives after the client has given up.
+func (m *member) showResponse(response node.Response) {
+	op := m.host.Waiting(uint64(response.ID))
+	switch {
+	case op == nil:
+	case response.Error != "":
+		op.Seen = truncate(response.Error, maxLineBytes)
+		m.host.Refuse(op.ID, errors.New(op.Seen))
+	case response.Revision == 0:
+		m.host.Answer(op.ID, "ok", 0)
+	default:
+		m.host.Answer(op.ID, fmt.Sprint("revision ", response.Revision), 0)
+	}
+}
+
+// receive handles a response that node m sent to a client.
 func (r *run) receive(m *member, response node.Response) {
 	c := r.calls[response.ID]
 	switch {
@@ -248,17 +268,14 @@ func (r *run) receive(m *member, response node.Response) {
 	case c.op == nil || c.canceled: // nobody is waiting for this response
 		c.answered = true
 	case c.op.isWatch():
-		m.host.Answer(uint64(c.id), "", 0)
 		r.receiveWatch(c, response)
 	case response.Error == node.NotLeader && c.op.request.Serializable:
 		r.fail(localReads, m.id, noReason, c.op, response.Error)
 	case response.Error == node.NotLeader:
 		c.answered = true
-		m.host.Refuse(uint64(c.id), errors.New(node.NotLeader))
 		r.retryElsewhere(c.op)
 	default:
 		c.answered = true
-		m.host.Answer(uint64(c.id), fmt.Sprint("revision ", response.Revision), 0)
 		r.answer(c.op, m, normalize(c.op.request, response))
 	}
 }

@@ -69,7 +69,7 @@ func (Judge) Try(ctx context.Context, request track.Trial) (track.Verdict, error
 
 	var v track.Verdict
 	if !sample.tooSlowToRepeat() {
-		again := t.play(sample.plan, 0)
+		again := t.play(sample.plan, nil)
 		v.Differs = difference(sample, again)
 		if again.err != nil {
 			return v, again.err
@@ -114,7 +114,7 @@ func (t trial) runSeeds() (first, failed *run) {
 				if i >= runs {
 					return
 				}
-				r := t.play(t.drawPlan(t.Seed+uint64(i)), 0)
+				r := t.play(t.drawPlan(t.Seed+uint64(i)), nil)
 
 				mu.Lock()
 				if i == 0 {
@@ -156,7 +156,7 @@ func (t trial) shrink(failed *run) *run {
 			return nil
 		}
 
-		r := t.play(candidate, 0)
+		r := t.play(candidate, nil)
 		budget -= r.cost
 		if r.failure == nil || r.failure.rule != failed.failure.rule {
 			return nil
@@ -171,7 +171,7 @@ func (t trial) shrink(failed *run) *run {
 	}
 
 	// If the node is not deterministic after all, the recording would not show the run that is reported.
-	recorded := t.play(failed.plan, failed.moves)
+	recorded := t.play(failed.plan, failed)
 	if difference(failed, recorded) == "" {
 		failed.recording = recorded.recording
 	}
@@ -179,7 +179,7 @@ func (t trial) shrink(failed *run) *run {
 }
 
 // inOneLine separates the items of a list of statuses with semicolons, because the page shows no line breaks.
-var inOneLine = strings.NewReplacer(":\n", ": ", "：\n", "：", "\n S", "; S").Replace
+var inOneLine = strings.NewReplacer(":\n", ": ", "：\n", "：", ".\n", ". ", "。\n", "。", "\n S", "; S").Replace
 
 // finishRecording adds the failure to the run's recording as its last step, and sets r.recording. It must be
 // called at the moment of the failure, because a schedule continues to crash nodes and cut links afterward.
@@ -190,6 +190,9 @@ func (r *run) finishRecording() {
 	}
 	rec, f := r.recorder, r.failure
 
+	if r.moves > r.recorded.last {
+		r.recordGap()
+	}
 	rec.Moved("check", r.picture())
 	rec.Start = len(rec.Steps) - 1 // the browser opens the recording at the failure
 	last := &rec.Steps[rec.Start]

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"insideetcd/ch01-intro/support/trace"
 	"insideetcd/ch02-raft/sim"
 	"insideetcd/ch05-wal-snap/sim/simdisk"
 	"insideetcd/labs/own/node"
@@ -141,6 +142,8 @@ func (m *member) start(cfg sim.Config) {
 		}
 	}
 
+	// The simulator reports a start only afterward, which is too late if the node fails to start.
+	r.recordEvent(trace.Event{Kind: trace.Start, Node: cfg.ID})
 	m.turn(node.Event{Start: start})
 	if r.Stage > 1 && m.status.Role == "" {
 		r.fail(protocol, m.id, noStatus)
@@ -187,6 +190,7 @@ func (m *member) turn(e node.Event) {
 	slices.SortStableFunc(effects, func(a, b node.Effect) int { return recipient(a) - recipient(b) })
 	r.story = append(r.story, turn{
 		at:      r.now(),
+		move:    r.moves,
 		node:    m.id,
 		term:    m.status.Term,
 		event:   e,
@@ -236,6 +240,7 @@ func (m *member) perform(effect node.Effect, cause node.Event) {
 	case effect.Respond != nil:
 		response := *effect.Respond
 		r.bytes += memoryCost(response)
+		m.showResponse(response)
 		if !hasValidRevisions(response) {
 			r.fail(protocol, m.id, wildRevision, toJSON(response))
 			return
@@ -308,6 +313,7 @@ func (m *member) endSync() {
 	m.diskOps = m.diskOps[slices.Index(m.diskOps, "sync")+1:]
 	id, err := m.files.EndSync()
 	m.checkDisk(err)
+	m.run.recordEvent(trace.Event{Kind: trace.Saved, Node: uint64(m.id), Value: uint64(id)})
 	m.turn(node.Event{Synced: &id})
 	m.run.bench.Sync(uint64(m.id)) // This makes the simulator collect the node's messages.
 }

@@ -3,6 +3,7 @@ package judge
 import (
 	"cmp"
 	"fmt"
+	"reflect"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -24,8 +25,11 @@ const (
 	// recovery. Package sim uses the same limit for its own clusters; see healTimeouts there.
 	recoveryTimeouts = 60
 
-	// recordedMoves is how many steps of the simulation before a failure can be replayed in a browser.
+	// recordedMoves is how many moves of a failed run can be replayed in a browser.
 	recordedMoves = 4000
+
+	// stuckMoves is how many moves a replay shows of a cluster that is stuck; see [run.window].
+	stuckMoves = 100
 )
 
 // A run is one simulation of a cluster. It lasts until the cluster has either recovered from all faults
@@ -67,28 +71,30 @@ type run struct {
 	lastTurn time.Duration // how long the most recent event took, in real time
 
 	// These fields are used only when a failure is recorded so that it can be replayed in a browser.
-	recorder   *record.Recorder
-	recordFrom int  // the first move to record
-	hasNews    bool // whether the recorder has received an event since its last step
-	recording  []byte
+	recorder  *record.Recorder
+	recorded  window // the moves to record
+	hasNews   bool   // whether the recorder has received an event since its last step
+	recording []byte
 }
+
+// A window is a range of moves. It includes both ends.
+type window struct{ first, last int }
 
 // An entryID identifies an entry of the Raft log.
 type entryID struct{ index, term int }
 
-// play runs one simulation according to plan, and returns the finished run. To record the end of the run
-// for replay in a browser, set knownMoves to the length (run.moves) of an earlier run of the same plan.
-// If knownMoves is 0, nothing is recorded.
-func (t trial) play(plan sim.Case, knownMoves int) (r *run) {
+// play runs one simulation according to plan, and returns the finished run. To record the run for replay
+// in a browser, pass an earlier run of the same plan that has failed. If earlier is nil, nothing is recorded.
+func (t trial) play(plan sim.Case, earlier *run) (r *run) {
 	r = &run{trial: t, plan: plan, seed: plan.Seed, maxEntries: t.check.maxEntriesFor(plan.Seed)}
 	r.history = newHistory(r)
 	r.moments = map[string]int{}
 	r.calls = map[int]*call{}
-	if knownMoves > 0 {
+	if earlier != nil && earlier.moves > 0 {
 		r.recorder = record.NewRecorder()
 		r.recorder.Suspect = true
 		r.recorder.Opaque = true
-		r.recordFrom = knownMoves - recordedMoves
+		r.recorded = earlier.window()
 	}
 
 	defer r.Close()
@@ -101,6 +107,35 @@ func (t trial) play(plan sim.Case, knownMoves int) (r *run) {
 
 	r.direct()
 	return r
+}
+
+// window returns the moves that a replay of the failed run should show. Those are usually its last moves. However, the
+// judge waits so long before it reports a failure of liveness that the wait alone could fill the replay. The window then
+// ends shortly after the last change of a status, or after the unanswered request was sent, whichever is later.
+func (r *run) window() window {
+	if r.failure.rule != liveness || r.moves <= recordedMoves {
+		return window{r.moves - recordedMoves, r.moves}
+	}
+
+	stuckSince := 0
+	statuses := map[int]*node.Status{}
+	for _, t := range r.story {
+		if t.event.Start != nil || t.note != nil && t.note.text == crashes {
+			stuckSince = t.move
+		}
+		for _, e := range t.effects {
+			if e.Status != nil && !reflect.DeepEqual(e.Status, statuses[t.node]) {
+				statuses[t.node] = e.Status
+				stuckSince = t.move
+			}
+		}
+	}
+	if op, ok := r.failure.detail.args[0].(*operation); ok {
+		stuckSince = max(stuckSince, op.move)
+	}
+
+	last := min(stuckSince+stuckMoves, r.moves)
+	return window{last - recordedMoves, last}
 }
 
 // now returns the simulated time. One tick is sim.Tick units long.
@@ -144,6 +179,29 @@ func (r *run) endMove() {
 	r.collectViolation()
 	r.recordStep()
 	r.moves++
+	if r.moves == r.recorded.first {
+		r.recordGap()
+	}
+}
+
+// recordGap adds a step to the recording that stands for the moves that were not recorded.
+func (r *run) recordGap() {
+	rec := r.recorder
+	wire := r.bench.Wire()
+	for i, m := range rec.Messages {
+		// A message that has no end would be drawn in flight for the rest of the replay.
+		if m.Ended == 0 && !slices.ContainsFunc(wire, func(f sim.Flight) bool { return f.Seq == m.Seq }) {
+			rec.Messages[i].Ended = len(rec.Steps)
+		}
+	}
+
+	rec.Moved("…", r.picture())
+	gap := &rec.Steps[len(rec.Steps)-1]
+	gap.Sentence = rec.Add(lang.Text{
+		EN: fmt.Sprintf("The replay leaves out some steps here, and skips to tick %.0f.", ticks(r.now())),
+		ZH: fmt.Sprintf("這裡省略了一些步驟，直接跳到tick %.0f。", ticks(r.now())),
+	})
+	gap.Routine = false
 }
 
 // recordStep adds a step to the recording, if the recorder has received an event since the last one.

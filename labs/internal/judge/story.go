@@ -26,6 +26,7 @@ const (
 // Turns are formatted as text only when needed.
 type turn struct {
 	at      int64
+	move    int // the value of run.moves
 	node    int // 0 for a note that is not about a single node
 	term    int // the node's term before the event
 	event   node.Event
@@ -42,7 +43,7 @@ func (r *run) note(text lang.Text, args ...any) { r.noteAt(&member{}, text, args
 // noteAt adds a remark about one member to the run's record of events.
 func (r *run) noteAt(m *member, text lang.Text, args ...any) {
 	if !r.hasFailed() {
-		r.story = append(r.story, turn{at: r.now(), node: m.id, note: &sentence{text, args}})
+		r.story = append(r.story, turn{at: r.now(), move: r.moves, node: m.id, note: &sentence{text, args}})
 	}
 }
 
@@ -73,10 +74,17 @@ func (r *run) noteCuts(cuts [][2]uint64) {
 	}
 }
 
-// Event implements [trace.Sink]. It receives the simulator's events, and passes them to the recorder if
-// this part of the run is being recorded.
+// Event implements [trace.Sink]. It records the simulator's events, except for the start of a node, which
+// [member.start] has recorded already.
 func (r *run) Event(e trace.Event) {
-	if r.recorder != nil && r.moves >= r.recordFrom {
+	if e.Kind != trace.Start {
+		r.recordEvent(e)
+	}
+}
+
+// recordEvent passes an event to the recorder, if this part of the run is being recorded.
+func (r *run) recordEvent(e trace.Event) {
+	if r.recorder != nil && r.recorded.first <= r.moves && r.moves <= r.recorded.last {
 		r.recorder.Event(e)
 		r.hasNews = true
 	}
