@@ -27,6 +27,9 @@ const (
 	// server accepts at most 128 operations and 1.5 MiB. A write larger than mirrorBytes is sent alone.
 	mirrorOps   = 128
 	mirrorBytes = 512 << 10
+
+	// mirrorOpOverhead is the most that the encoding adds to the key and value of a write in a batch.
+	mirrorOpOverhead = 16
 )
 
 func (c *ctl) makeMirrorCommand() *cobra.Command {
@@ -44,7 +47,8 @@ func (c *ctl) makeMirrorCommand() *cobra.Command {
 		Long: `Copies all keys, and then every change, until you interrupt it. Every 30 seconds it prints how
 many writes it has made. If the source compacts changes that have not been copied yet, all keys are
 read again, and keys that have disappeared in the meantime are deleted at the destination too. With
---rev, such a compaction is an error instead.`,
+--rev, such a compaction is an error instead. --max-request-bytes and --max-recv-bytes apply to
+both clusters.`,
 		RunE: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 {
 				return badArgs("make-mirror takes one destination argument")
@@ -59,6 +63,9 @@ read again, and keys that have disappeared in the meantime are deleted at the de
 			dest.dialTimeout = c.globals.dialTimeout
 			dest.keepAliveTime = c.globals.keepAliveTime
 			dest.keepAliveTimeout = c.globals.keepAliveTimeout
+			dest.maxSendBytes = c.globals.maxSendBytes
+			dest.maxReceiveBytes = c.globals.maxReceiveBytes
+			m.maxBytes = dest.maxSendBytes
 			return c.makeMirror(&dest, args[0], m)
 		},
 	}
@@ -129,6 +136,7 @@ type mirrorMaker struct {
 	prefix, destPrefix string
 	firstRev           int64 // if greater than 1, only changes from this revision on are copied
 	maxOps             int   // the maximum number of writes in one transaction
+	maxBytes           int   // the size limit for a request, or 0 for the client's default
 
 	written atomic.Int64   // the number of puts and deletes made so far
 	copied  map[string]int // for each copied key, the latest round in which it was seen at the source
@@ -268,10 +276,15 @@ func (m *mirrorMaker) write(ctx context.Context, ops []clientv3.Op) error {
 // batchLen returns how many operations at the start of ops fit into one transaction. The first
 // operation is always included, however large it is.
 func (m *mirrorMaker) batchLen(ops []clientv3.Op) int {
+	maxBytes := mirrorBytes
+	if m.maxBytes > 0 {
+		maxBytes = min(m.maxBytes, mirrorBytes)
+	}
+
 	size := 0
 	for i, op := range ops {
-		size += len(op.KeyBytes()) + len(op.ValueBytes())
-		if i > 0 && (i >= m.maxOps || size > mirrorBytes) {
+		size += len(op.KeyBytes()) + len(op.ValueBytes()) + mirrorOpOverhead
+		if i > 0 && (i >= m.maxOps || size > maxBytes) {
 			return i
 		}
 	}

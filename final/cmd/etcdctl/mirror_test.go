@@ -3,6 +3,8 @@ package main
 import (
 	"context"
 	"fmt"
+	"log/slog"
+	"net/url"
 	"strings"
 	"testing"
 	"time"
@@ -15,6 +17,7 @@ import (
 	"insideetcd/ch08-client/clientv3"
 	"insideetcd/ch08-client/v3rpc/rpctypes"
 	"insideetcd/ch08-client/v3rpc/v3rpctest"
+	"insideetcd/final/embed"
 )
 
 // keysBelow returns a line KEY=VALUE for each key with the given prefix. The prefix itself is left out.
@@ -163,4 +166,56 @@ func TestAMirrorCountsKeysTowardTheSizeOfATransaction(t *testing.T) {
 		ops = append(ops, clientv3.OpPut(fmt.Sprint(i, strings.Repeat("k", 17<<10)), ""))
 	}
 	require.NoError(t, m.write(t.Context(), ops))
+}
+
+// startForLargeRequests starts a member that accepts requests of 5 MB, and returns a client that can send them.
+func startForLargeRequests(t *testing.T) *clientv3.Client {
+	cfg := embed.NewConfig()
+	cfg.Dir = t.TempDir()
+	cfg.ListenPeerUrls = []url.URL{{Scheme: "http", Host: "127.0.0.1:0"}}
+	cfg.ListenClientUrls = []url.URL{{Scheme: "http", Host: "127.0.0.1:0"}}
+	cfg.Logger = slog.New(slog.DiscardHandler)
+	cfg.MaxRequestBytes = 5_000_000
+	e, err := embed.StartEtcd(cfg)
+	require.NoError(t, err)
+	t.Cleanup(e.Close)
+	<-e.ReadyNotify()
+
+	endpoints := []string{e.Clients[0].Addr().String()}
+	client, err := clientv3.New(clientv3.Config{Endpoints: endpoints, MaxCallSendMsgSize: 5_000_000})
+	require.NoError(t, err)
+	t.Cleanup(func() { _ = client.Close() })
+	return client
+}
+
+// The mirror must copy every value that fits in --max-request-bytes, whether that is above or below the default.
+// The last key, z, is too large for the destination under any limit, and so makes the command exit.
+func TestAMirrorsRequestLimitAppliesToTheDestination(t *testing.T) {
+	for _, c := range []struct{ limit, keys, valueBytes int }{
+		{limit: 3_000_000, keys: 1, valueBytes: 2_600_000},
+		{limit: 1000, keys: 30, valueBytes: 97}, // ten pairs would fit if their encoding took no room
+	} {
+		from, to := startForLargeRequests(t), startForLargeRequests(t)
+		for i := range c.keys {
+			_, err := from.Put(t.Context(), fmt.Sprintf("a%02d", i), strings.Repeat("v", c.valueBytes))
+			require.NoError(t, err)
+		}
+		_, err := from.Put(t.Context(), "z", strings.Repeat("v", 4_000_000))
+		require.NoError(t, err)
+
+		stderr := warns(t, exitError, "make-mirror", to.Endpoints()[0],
+			"--endpoints", from.Endpoints()[0], "--max-request-bytes", fmt.Sprint(c.limit))
+		require.Contains(t, stderr, `starting at key "z"`)
+		require.True(t, keysBelow(t, from, "a") == keysBelow(t, to, "a"), "with a limit of %d", c.limit)
+	}
+}
+
+// The mirror checks a cluster by reading the key "health". The source's key ends the command if that check passes.
+func TestAMirrorsResponseLimitAppliesToTheDestination(t *testing.T) {
+	from, to := v3rpctest.Start(t), v3rpctest.Start(t)
+	prints(t, exitSuccess, "--endpoints", from, "put", "a", strings.Repeat("v", 2000))
+	prints(t, exitSuccess, "--endpoints", to, "put", "health", strings.Repeat("v", 2000))
+
+	stderr := warns(t, exitError, "make-mirror", to, "--endpoints", from, "--max-recv-bytes", "1000")
+	require.Contains(t, stderr, "the destination: ")
 }
