@@ -117,7 +117,7 @@ kind: PersistentVolumeClaim
 metadata: {name: backups, namespace: etcd}
 spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 64Gi}}}
 ---
-# Saves a backup every night and keeps the newest 14. The second container runs only after the first has
+# Saves a backup every night and keeps the newest 14. Each container runs only after the previous one has
 # succeeded, so a backup that fails never deletes an older one.
 apiVersion: batch/v1
 kind: CronJob
@@ -134,6 +134,13 @@ spec:
           automountServiceAccountToken: false
           securityContext: {runAsNonRoot: true, runAsUser: 65532, fsGroup: 65532, seccompProfile: {type: RuntimeDefault}}
           initContainers:
+            # A save that is killed leaves its temporary file behind. This step comes first, because no save
+            # could succeed once such files had filled the volume.
+            - name: clean
+              image: docker.io/library/busybox:1.37
+              command: [find, /backups, -maxdepth, "1", -name, "new.db*.part", -mmin, "+1440", -exec, rm, -f, "{}", +]
+              securityContext: {readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
+              volumeMounts: [{name: backups, mountPath: /backups}]
             - name: save
               image: insideetcd
               command: [etcdctl, snapshot, save, /backups/new.db]

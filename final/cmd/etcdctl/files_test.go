@@ -21,9 +21,7 @@ func TestSnapshotSaveOverwritesOnlyRegularFiles(t *testing.T) {
 	if err := os.Symlink("file", "link"); err != nil {
 		t.Skip("no symbolic links here:", err)
 	}
-	// Saving to x would first write the temporary file x.part.
-	require.NoError(t, os.Symlink("file", "x.part"))
-	for _, path := range []string{"link", "directory", "x"} { // a device and a FIFO are not regular files either
+	for _, path := range []string{"link", "directory"} { // a device and a FIFO are not regular files either
 		args := []string{"--endpoints", loopback.Free(t), "snapshot", "save", path}
 		require.Equal(t, exitBadArgs, run(args, nil), "%s", path)
 	}

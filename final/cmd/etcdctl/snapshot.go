@@ -10,6 +10,7 @@ import (
 	"hash/crc32"
 	"io"
 	"io/fs"
+	"math/rand/v2"
 	"os"
 	"os/signal"
 	"slices"
@@ -54,15 +55,13 @@ func (c *ctl) snapshotCommand() *cobra.Command {
 	return group("snapshot", "Back up a cluster and restore it", save, status, c.restoreCommand())
 }
 
-// snapshotSave downloads a snapshot to path. It writes to a temporary file with the suffix .part and
-// renames the file when the download is done, so a file at path is always complete. If the download
-// fails or is interrupted, the temporary file is removed.
+// snapshotSave downloads a snapshot to path. It writes to a temporary file and renames the file when
+// the download is done, so a file at path is always complete. The temporary file has a random name,
+// because another save to the same path may be running. If the download fails or is interrupted, the
+// temporary file is removed.
 func (c *ctl) snapshotSave(path string) error {
-	part := path + ".part"
-	for _, p := range []string{path, part} {
-		if info, err := os.Lstat(p); err == nil && !info.Mode().IsRegular() {
-			return badArgs("%s is not a regular file (%s) and would be overwritten; choose another name", p, info.Mode())
-		}
+	if info, err := os.Lstat(path); err == nil && !info.Mode().IsRegular() {
+		return badArgs("%s is not a regular file (%s) and would be overwritten; choose another name", path, info.Mode())
 	}
 
 	client, err := c.open()
@@ -74,7 +73,11 @@ func (c *ctl) snapshotSave(path string) error {
 		return fmt.Errorf("snapshot must be requested to one selected node, not multiple %v", client.Endpoints())
 	}
 
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	signals := []os.Signal{os.Interrupt, syscall.SIGTERM}
+	if !signal.Ignored(syscall.SIGHUP) { // under nohup, the save must continue after a hangup
+		signals = append(signals, syscall.SIGHUP)
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), signals...)
 	defer stop()
 	snapshot, err := firstResponse(ctx, c, client, client.SnapshotWithVersion)
 	if err != nil {
@@ -82,6 +85,7 @@ func (c *ctl) snapshotSave(path string) error {
 	}
 	defer snapshot.Snapshot.Close()
 
+	part := fmt.Sprintf("%s.%08x.part", path, rand.Uint32())
 	if err := writeSnapshot(snapshot.Snapshot, part); err != nil {
 		return err
 	}
@@ -93,10 +97,10 @@ func (c *ctl) snapshotSave(path string) error {
 	return nil
 }
 
-// writeSnapshot writes a snapshot to path, verifies its hash and syncs the file. If any of these steps
-// fails, writeSnapshot removes the file.
+// writeSnapshot writes a snapshot to a new file at path, verifies its hash and syncs the file. If any of
+// these steps fails, writeSnapshot removes the file.
 func writeSnapshot(snapshot io.Reader, path string) error {
-	file, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
+	file, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return failf(exitInterrupted, "could not open %s (%w)", path, err)
 	}

@@ -145,6 +145,7 @@ var fieldMasks = []fieldMask{
 		`expected sha256 \[[\d ]+\], got \[[\d ]+\]`,
 		"expected sha256 <hash>, got <hash>",
 		"expected sha256 "),
+	replace("snapshot-part", `\.db\.[0-9a-f]{8}\.part`, ".db.<random>.part", ".part"),
 
 	// These mask expiration times in the v2 API. A TTL is negative if the key was still present a second
 	// or more after its deadline.

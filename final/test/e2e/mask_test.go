@@ -75,6 +75,7 @@ func TestMasksHideWhatDiffersBetweenServers(t *testing.T) {
 		{"snapshot status as fields", "\"Revision\" : 7\n\"Size\" : 24576\n", "\"Revision\" : 7\n\"Size\" : <size>\n"},
 		{"hash over the pages of a snapshot",
 			"Error: expected sha256 [1 22], got [3 255]\n", "Error: expected sha256 <hash>, got <hash>\n"},
+		{"temporary file of a snapshot", "could not open x.db.0badcafe.part\n", "could not open x.db.<random>.part\n"},
 		{"timetolive", "lease 0000000000000007 granted with TTL(100s), remaining(99s)\n", "lease 0000000000000007 granted with TTL(100s), remaining(<ttl>)\n"},
 		{"timetolive as fields", "\"TTL\" : 99\n\"GrantedTTL\" : 100\n\"TTL\" : -1\n",
 			"\"TTL\" : <ttl>\n\"GrantedTTL\" : 100\n\"TTL\" : -1\n"},
@@ -161,7 +162,7 @@ func TestEveryMaskIsUsed(t *testing.T) {
 	samples := "stderr: 2026-11-22 21:34:34.134402 C |\nraft_term: 2\nraftIndex: 3\ndbSize: 9\n\"took\":\"1ms\"\ntook = 1ms\n| $EP | true | 1ms | |\n" +
 		"\"message\":\"invalid character 'x'\"\n" +
 		"$EP, a, b, 25 kB, true, false, 2, 85, 85, \n| $EP | a | b | 25 kB | true | false | 2 | 85 | 85 | |\n" +
-		"\"ts\":\"2026-11-22T17:35:39.794Z\"\n1a, 7, 10, 25 kB\n| 1a | 7 | 10 | 25 kB |\n\"Size\" : 9\nexpected sha256 [1 2], got [3 4]\nremaining(9s)\n\"TTL\" : 99\n\"ttl\":99\n\"caller\":\"a.go:1\"\n\"target\":\"passthrough:///x\"\nstderr: {\"level\":\"info\"}\nstderr: hint: x\nDate: now\n\"expiration\":\"2026-12-19T19:03:32.058Z\",\"ttl\":200\n\"ttl\":-1,\nTTL: 3600\nX-Raft-Index: 7\n"
+		"\"ts\":\"2026-11-22T17:35:39.794Z\"\n1a, 7, 10, 25 kB\n| 1a | 7 | 10 | 25 kB |\n\"Size\" : 9\nexpected sha256 [1 2], got [3 4]\nx.db.0badcafe.part\nremaining(9s)\n\"TTL\" : 99\n\"ttl\":99\n\"caller\":\"a.go:1\"\n\"target\":\"passthrough:///x\"\nstderr: {\"level\":\"info\"}\nstderr: hint: x\nDate: now\n\"expiration\":\"2026-12-19T19:03:32.058Z\",\"ttl\":200\n\"ttl\":-1,\nTTL: 3600\nX-Raft-Index: 7\n"
 	names := map[string]bool{}
 	for _, mask := range fieldMasks {
 		require.Falsef(t, names[mask.name], "two masks named %s", mask.name)
