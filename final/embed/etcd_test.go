@@ -513,6 +513,23 @@ func TestLongHeadersAreRefused(t *testing.T) {
 	require.Empty(t, c.get(t, "a"), "the connection stays open")
 }
 
+// The limit of 500 fields is a default of net/http, which REFERENCE.md promises.
+func TestTooManyHeaderFieldsAreRefused(t *testing.T) {
+	t.Parallel()
+	target := "http://" + running(t, config(t.TempDir())).Clients[0].Addr().String() + "/version"
+	for fields, want := range map[int]int{500: http.StatusOK, 501: http.StatusRequestHeaderFieldsTooLarge} {
+		r, err := http.NewRequestWithContext(within(t), http.MethodGet, target, nil)
+		require.NoError(t, err)
+		for range fields - 3 { // the client adds Host, User-Agent and Accept-Encoding
+			r.Header.Add("A", "b")
+		}
+		resp, err := http.DefaultClient.Do(r)
+		require.NoError(t, err)
+		require.NoError(t, resp.Body.Close())
+		require.Equal(t, want, resp.StatusCode, "%d fields", fields)
+	}
+}
+
 func TestAPortInUseDamagesNothing(t *testing.T) {
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
