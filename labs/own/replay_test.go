@@ -151,6 +151,21 @@ func TestAReplayOfAStuckClusterShowsTheCause(t *testing.T) {
 	}
 }
 
+// The judge finds that the files keep growing only after many puts, and the duplicate messages make that a long run.
+func TestAReplayOfALongRunSaysThatItsBeginningIsMissing(t *testing.T) {
+	testenv.Long(t)
+	mistakes, err := planted.ByID(os.DirFS(clone))
+	require.NoError(t, err)
+	sendsCopies := planted.Bug{
+		Package: "labs/own/reference", File: "main.go",
+		Find: "node.Send(", Replace: "for range 3 { node.Send(int(m.To), envelope[paper.Body]{Type: m.Body.Kind().String(), Term: m.Term, Body: m.Body}) }; node.Send(",
+	}
+	program := build(t, classicBug{Bug: mistakes["own-snapshot-keeps-all-versions"]}, classicBug{Bug: sendsCopies})
+
+	_, replay := checkReplay(t, program, track.Trial{Stage: 5, Check: "bounded", Seed: 1})
+	assert.Equal(t, []int{0}, gaps(replay), "the replay has %d steps", len(replay.Steps))
+}
+
 // checkReplay runs a check that program must fail, and compares the replay with the failure report. It returns both.
 func checkReplay(t *testing.T, program string, trial track.Trial) (*track.Failure, record.Recording) {
 	trial.Runs, trial.Workers, trial.Shrink = 160, 2, true

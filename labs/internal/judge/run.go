@@ -110,8 +110,8 @@ func (t trial) play(plan sim.Case, earlier *run) (r *run) {
 }
 
 // window returns the moves that a replay of the failed run should show. Those are usually its last moves. However, the
-// judge waits so long before it reports a failure of liveness that the wait alone could fill the replay. The window then
-// ends shortly after the last change of a status, or after the unanswered request was sent, whichever is later.
+// judge waits so long before it reports a failure of liveness that the wait alone could fill the replay. The window
+// then ends shortly after the last change of a status, or after the unanswered request was sent, whichever is later.
 func (r *run) window() window {
 	if r.failure.rule != liveness || r.moves <= recordedMoves {
 		return window{r.moves - recordedMoves, r.moves}
