@@ -41,7 +41,7 @@ func TestAGradebook(t *testing.T) {
 	wantNotes := []string{
 		`2A.csv: column 2 ("points") counts. 2 marks, lowest 80, mean 85, highest 90.`, "own.1.csv: column", "exam.csv: column",
 		"oral.csv: column", "extra.csv: column", `class" was not read`, `extra.csv" does not count`, "b02,40",
-		"otherwise: b02\n", "are held: b02\n", "in doubt: b02\n", "oral.csv is 0", "stray.zip\"\n  own.1.csv:3: \"b09,50",
+		"gives them points: b02\n", "are held: b02\n", "in doubt: b02\n", "oral.csv is 0", "stray.zip\"\n  own.1.csv:3: \"b09,50",
 	}
 	require.Len(t, notes, len(wantNotes))
 	for i, want := range wantNotes {
