@@ -106,7 +106,8 @@ func StudentsWithPoints(file, classFile string) (ids []string) {
 	return ids
 }
 
-// IsForAnotherClass reports whether a table of results has points, and fewer than half of its IDs are in the class list.
+// IsForAnotherClass reports whether a table of results has points, and fewer than half of its IDs are in the
+// class list.
 func IsForAnotherClass(table, classFile string) bool {
 	class, _ := readRoster(classFile, &notes{}) // grading has already read it
 	rows, _ := readRows(table, class)           // the rows before an error still show whose table it is
@@ -146,7 +147,8 @@ func (s pointsSheet) checkStudents(class roster, isGraded bool) error {
 			names = append(names, r.cell(column))
 		}
 
-		// The names are first checked by themselves. If the ID is a partner's, another cell may have the name that fits it.
+		// The names are first checked by themselves. If the ID is a partner's, another cell may have the name that
+		// fits it.
 		student, _ := class.find(r.cell(s.id))
 		if class.namesOnlyOthers(student, names) || class.namesOnlyOthers(student, append(fullName, cells...)) {
 			badNames = append(badNames, r)
