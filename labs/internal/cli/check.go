@@ -18,6 +18,7 @@ import (
 	"insideetcd/labs/internal/explain"
 	"insideetcd/labs/internal/grade"
 	"insideetcd/labs/internal/lab"
+	"insideetcd/labs/internal/report"
 	"insideetcd/labs/internal/runner"
 	"insideetcd/labs/internal/texts"
 )
@@ -211,7 +212,7 @@ func (p *program) check(ctx context.Context, l lab.Lab, only string) error {
 	}
 	last := ran[len(ran)-1]
 	if strings.Contains(last.Output, "no tests to run") {
-		return texts.Errorf(texts.NoTest, last.test)
+		return texts.Errorf(texts.NoTest, last.test, l.Folder)
 	}
 
 	// Save the state before printing anything, since writing to a closed pipe would kill the process.
@@ -221,8 +222,6 @@ func (p *program) check(ctx context.Context, l lab.Lab, only string) error {
 	}
 	if only == "" {
 		state.SetChecked("check", tested) // state.Done says which steps these files have passed
-	} else if only == l.Mutants.Test && last.Status == runner.Passed {
-		state.SetChecked("check -run "+only, tested)
 	}
 	if err := state.Write(p.root); err != nil {
 		return err
@@ -237,6 +236,11 @@ func (p *program) check(ctx context.Context, l lab.Lab, only string) error {
 		p.show("")
 		p.showResult(l, state, last, func() bool { return hasReplay(ctx, binary, l, last) })
 	}
+	if only == l.Mutants.Test && last.Status == runner.Passed {
+		if err := p.checkMutants(ctx, l, state); err != nil {
+			return err
+		}
+	}
 
 	p.warnOfIgnored(l, state)
 	p.warnOfAnswers(l)
@@ -246,6 +250,29 @@ func (p *program) check(ctx context.Context, l lab.Lab, only string) error {
 		p.say(texts.CheckedAll)
 	}
 	return nil
+}
+
+// caughtMutants is the key in [lab.State.Checked] for the version of the student's own test that has caught all mutants.
+const caughtMutants = "mutants"
+
+// checkMutants runs the student's own test on each mutant, and prints the points that it earns.
+func (p *program) checkMutants(ctx context.Context, l lab.Lab, state lab.State) error {
+	p.say(texts.TryingMutants)
+	tested := p.fingerprintFor(l, state, l.Mutants.Test)
+	grader := grade.Grader{Root: state.Clone, Lab: l, In: p.in}
+	r, err := grader.Mutants(ctx, os.DirFS(p.root))
+	if err != nil {
+		return err
+	}
+
+	delete(state.Checked, caughtMutants)
+	if r.Points() == r.Max() {
+		state.SetChecked(caughtMutants, tested)
+	}
+	if err := state.Write(p.root); err != nil {
+		return err
+	}
+	return report.Text(p.out, r, p.in)
 }
 
 // runSteps runs the tests of the lab's steps in order, up to the first one that does not pass. It also returns

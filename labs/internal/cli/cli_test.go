@@ -224,7 +224,7 @@ func TestAStudentIsGuidedThroughTheWholeLab(t *testing.T) {
 	require.Contains(t, l.runs("hint"), "2A.m  Your own test, hint 1 of 3")
 	require.Contains(t, l.runs("check -run TestMutant"), "todo      TestMutant",
 		"the learner's test runs, not the reference's")
-	require.Contains(t, l.runs("check -run TestNothing"), "has no test")
+	require.Regexp(t, `(?s)has no test.*go test ./labs/2a-election -run "TestNothing" -v`, l.runs("check -run TestNothing"))
 
 	out, err := exec.Command("go", "-C", l.workspace, "test", "./ch02-raft/paper").CombinedOutput()
 	require.NoError(t, err, "the tests of the package demand no more than the lab:\n%s", out)

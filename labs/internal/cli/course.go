@@ -73,7 +73,10 @@ func runPack(_ context.Context, p *program, args []string) error {
 		p.say(texts.Unfinished, p.title(t))
 	}
 	p.warnOfChanges(state, "check", p.fingerprintFor(l, state, ""))
-	p.warnOfChanges(state, "check -run "+l.Mutants.Test, p.fingerprintFor(l, state, l.Mutants.Test))
+	if state.Checked[caughtMutants] != p.fingerprintFor(l, state, l.Mutants.Test) {
+		p.say(texts.OwnTestUnchecked, l.Mutants.Points)
+		p.show("  go run ./labs check -run " + l.Mutants.Test)
+	}
 	p.warnOfIgnored(l, state)
 	p.warnOfAnswers(l)
 	p.warnOfImports(l, state)

@@ -1,12 +1,15 @@
 package cli
 
 import (
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"insideetcd/ch01-intro/support/testenv"
+	"insideetcd/labs/internal/lab"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
@@ -58,21 +61,63 @@ func TestPackWarnsOfChangesSinceTheLastCheck(t *testing.T) {
 	testenv.Long(t)
 	l := newLearner(t)
 	l.starts("-student ann")
-	for file, check := range map[string]string{
-		election:                          "check",
-		"labs/2a-election/mutant_test.go": "check -run TestMutant",
-	} {
-		solution := read(t, l.clone, file)
-		write(t, l.workspace, file, solution)
-		l.runs(check)
-		write(t, l.workspace, answers, []byte(check))
-		require.NotContains(t, l.runs("pack"), "has changed", "no check reads the answers")
+	solution := read(t, l.clone, election)
+	write(t, l.workspace, election, solution)
+	l.runs("check")
+	write(t, l.workspace, answers, []byte("changed"))
+	require.NotContains(t, l.runs("pack"), "has changed", "no check reads the answers")
 
-		write(t, l.workspace, file, []byte(string(solution)+"typo"))
-		require.Contains(t, l.runs(check), "does not compile")
-		require.Regexp(t, "(?s)has changed.*go run ./labs "+check+"\n", l.runs("pack"))
+	write(t, l.workspace, election, []byte(string(solution)+"typo"))
+	require.Contains(t, l.runs("check"), "does not compile")
+	require.Regexp(t, "(?s)has changed.*go run ./labs check\n", l.runs("pack"))
 
-		write(t, l.workspace, file, solution)
-		require.NotContains(t, l.runs("pack"), "has changed")
+	write(t, l.workspace, election, solution)
+	require.NotContains(t, l.runs("pack"), "has changed")
+}
+
+func TestNobodyPacksWithoutKnowingWhatTheirOwnTestEarns(t *testing.T) {
+	testenv.Long(t)
+	const ownTest, check = "labs/2a-election/mutant_test.go", "check -run TestMutant"
+	l := newLearner(t)
+	l.starts("-student ann")
+	writes := func(body string) {
+		source := "package election\n\nimport \"testing\"\n\nfunc TestMutant(t *testing.T) {" + body + "}\n"
+		write(t, l.workspace, ownTest, []byte(source))
 	}
+	packWarns := func() bool {
+		said := l.runs("pack")
+		require.Contains(t, said, "lab-2A-ann.zip")
+		return strings.Contains(said, "go run ./labs "+check)
+	}
+	assert.True(t, packWarns(), "the test has not been written")
+
+	for body, want := range map[string]string{"typo": "does not compile", "t.Fail()": "failed"} {
+		writes(body)
+		said := l.runs(check)
+		assert.Contains(t, said, want)
+		assert.NotContains(t, said, "kill mutant", "the mutants are not worth waiting for")
+		assert.True(t, packWarns(), body)
+	}
+
+	writes("")
+	assert.Regexp(t, `(?s)survived +2A.m1.*0 of 15`, l.runs(check))
+	assert.True(t, packWarns(), "the test catches nothing")
+
+	// An older version recorded a pass on the reference under the name of the command.
+	state, err := lab.ReadState(os.DirFS(l.workspace))
+	require.NoError(t, err)
+	thisLab, err := state.FindLab()
+	require.NoError(t, err)
+	state.SetChecked(check, (&program{root: l.workspace}).fingerprintFor(thisLab, state, "TestMutant"))
+	require.NoError(t, state.Write(l.workspace))
+	assert.True(t, packWarns(), "the mutants have not been run")
+
+	solution := read(t, l.clone, ownTest)
+	write(t, l.workspace, ownTest, solution)
+	assert.Contains(t, l.runs(check), "15 of 15")
+	write(t, l.workspace, election, read(t, l.clone, election))
+	assert.False(t, packWarns())
+
+	write(t, l.workspace, ownTest, append(solution, "typo"...))
+	assert.True(t, packWarns(), "the test has changed")
 }

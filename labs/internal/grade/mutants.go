@@ -3,9 +3,11 @@ package grade
 import (
 	"context"
 	"fmt"
+	"io/fs"
 	"os"
 	"path"
 	"strings"
+	"time"
 
 	"insideetcd/final/course/overlay"
 	"insideetcd/final/course/planted"
@@ -14,6 +16,15 @@ import (
 	"insideetcd/labs/internal/runner"
 	"insideetcd/labs/internal/texts"
 )
+
+// Mutants is like [Grader.Grade] without a key, but grades only the test that the student wrote.
+func (g Grader) Mutants(ctx context.Context, files fs.FS) (report.Report, error) {
+	start := time.Now()
+	r := report.Report{Lab: g.Lab.ID, Title: texts.OwnTest.In(g.In)}
+	err := g.mutants(ctx, Submission{Files: files}, &r)
+	r.Took = time.Since(start)
+	return r, err
+}
 
 // mutants grades the test that the student wrote. The test must pass on the reference solution, and must
 // fail on each mutant, which is the reference solution with one planted bug. The failure must come from

@@ -36,7 +36,8 @@ type State struct {
 	Hints   map[string]int `json:"hints,omitempty"`   // the number of hints shown for each task
 	Failed  string         `json:"failed,omitempty"`  // the test that failed in the last check command
 
-	// Checked maps a command, such as "check own.3", to a hash of the files that the command last tested.
+	// Checked maps a command, such as "check own.3", to a hash of the files that the command last tested. It also
+	// has the hash of the student's own test, once that has caught all mutants.
 	Checked map[string]string `json:"checked,omitempty"`
 }
 

@@ -38,8 +38,8 @@ var (
 			ZH: "被測的是參考實作，不是你寫的程式碼。你的測試可以使用README列出的輔助函式，但不能呼叫實驗自帶的測試。發現缺陷要靠斷言，panic不算。",
 		},
 		{
-			EN: "Write a few lines for each mutant: set up the situation, take one step, and call `expect`. `go run ./labs check -run TestMutant` runs your test on the reference solution, and `go run ./labs grade` runs it on each mutant.",
-			ZH: "針對每個缺陷寫幾行就夠了：構造場景，執行一步，再呼叫`expect`。先用`go run ./labs check -run TestMutant`確認沒有缺陷時測試能通過，再用`go run ./labs grade`逐個植入缺陷，看測試能否發現。",
+			EN: "Write a few lines for each mutant: set up the situation, take one step, and call `expect`. `go run ./labs check -run TestMutant` runs your test on the reference solution, and then on each mutant.",
+			ZH: "針對每個缺陷寫幾行就夠了：構造場景，執行一步，再呼叫`expect`。`go run ./labs check -run TestMutant`會先確認沒有缺陷時測試能通過，再逐個植入缺陷，看測試能否發現。",
 		},
 	}
 )

@@ -209,7 +209,10 @@ var (
 		EN: "%s has no .lab.json, so you need to specify the lab with -lab.",
 		ZH: "%s中沒有.lab.json，需要用-lab指定實驗。",
 	}
-	NoTest      = lang.Text{EN: "This lab has no test %q.", ZH: "本實驗沒有名為%q的測試。"}
+	NoTest = lang.Text{
+		EN: "This lab has no test %q. If you have added it yourself, for example for a bonus, run it with:\n  go test ./%s -run %[1]q -v",
+		ZH: "本實驗沒有名為%q的測試。如果這是你自己新加的測試，比如為拓展練習寫的，就用下面的命令執行：\n  go test ./%s -run %[1]q -v",
+	}
 	VerifyUsage = lang.Text{
 		EN: "Specify a lab, or use -all or -by. For details, run `go run ./labs verify -h`.",
 		ZH: "需要指定一個實驗，或者使用-all或-by。詳見`go run ./labs verify -h`。",
@@ -240,12 +243,16 @@ var (
 		EN: "The workspace for lab %s, %s, is ready. Next:\n\n  cd \"%s\"\n  go run ./labs check\n\nRead %s first. These are the files that you will edit:",
 		ZH: "已為實驗%s「%s」創建工作區。接下來執行：\n\n  cd \"%s\"\n  go run ./labs check\n\n動手之前先讀%s。你要修改的檔案有：",
 	}
-	Read     = lang.Text{EN: "read", ZH: "閱讀"}
-	ForMore  = lang.Text{EN: "for more", ZH: "延伸閱讀"}
-	Write    = lang.Text{EN: "write", ZH: "實作"}
-	Then     = lang.Text{EN: "then", ZH: "然後"}
-	FuncIn   = lang.Text{EN: "%s in %s", ZH: "%s，位於%s"}
-	AllGreen = lang.Text{EN: "All tasks pass their tests.", ZH: "所有任務的測試都通過了。"}
+	Read          = lang.Text{EN: "read", ZH: "閱讀"}
+	ForMore       = lang.Text{EN: "for more", ZH: "延伸閱讀"}
+	Write         = lang.Text{EN: "write", ZH: "實作"}
+	Then          = lang.Text{EN: "then", ZH: "然後"}
+	FuncIn        = lang.Text{EN: "%s in %s", ZH: "%s，位於%s"}
+	AllGreen      = lang.Text{EN: "All tasks pass their tests.", ZH: "所有任務的測試都通過了。"}
+	TryingMutants = lang.Text{
+		EN: "Your test passes on the reference solution. Now it runs on each mutant, which takes a while.\n",
+		ZH: "沒有缺陷時，你的測試能通過。下面逐個植入缺陷，看它能否發現，需要等一會兒。\n",
+	}
 	MoreWork = lang.Text{
 		EN: "There are two more ways to earn points. Write your own test in %[1]s/%[2]s, and answer the questions from `go run ./labs question` in %[1]s/%[3]s.",
 		ZH: "還有兩項也計分。一是在%[1]s/%[2]s中自己寫測試；二是回答`go run ./labs question`提出的問題，把答案寫在%[1]s/%[3]s中。",
