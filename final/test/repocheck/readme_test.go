@@ -24,10 +24,12 @@ import (
 //     `Name`, or `Type.Name` for a method or field. A section of the book without code here has –
 //     in the file column.
 //   - A chapter's REFERENCE has such a table.
+//   - The name of a test, fuzz target or benchmark between backticks is declared in some test file.
 func TestDocumentsNameWhatExists(t *testing.T) {
+	tests := declaredTests(t, os.DirFS("."))
 	for _, name := range glob(t, "*.md", "*/README*.md", "*/REFERENCE.md", "final/test/REGRESSIONS.md") {
 		t.Run(name, func(t *testing.T) {
-			require.Empty(t, misnamed(os.DirFS("."), name, readFile(t, name)))
+			require.Empty(t, misnamed(os.DirFS("."), tests, name, readFile(t, name)))
 		})
 	}
 }
@@ -55,15 +57,42 @@ var (
 	quoted     = regexp.MustCompile("`([^`]+)`")
 	codeFence  = regexp.MustCompile("(?ms)^```.*?^```")
 	looksLocal = regexp.MustCompile(`^[\w][\w./-]*(\.go|/)$`)
+	testName   = regexp.MustCompile(`^(Test|Fuzz|Benchmark)[A-Z_]\w*$`)
+	funcName   = regexp.MustCompile(`\nfunc (\w+)\(`)
 )
 
-// misnamed returns one line for each wrong name in the text of a document. The repository is at top.
-func misnamed(top fs.FS, document, text string) (lines []string) {
+// declaredTests returns the names of the functions in all test files under top.
+func declaredTests(t *testing.T, top fs.FS) map[string]bool {
+	t.Helper()
+	tests := map[string]bool{}
+	require.NoError(t, fs.WalkDir(top, ".", func(name string, _ fs.DirEntry, err error) error {
+		if name == ".cache" { // a release leaves the source of other modules there
+			return fs.SkipDir
+		}
+		if err != nil || !strings.HasSuffix(name, "_test.go") {
+			return err
+		}
+
+		source, err := fs.ReadFile(top, name)
+		for _, m := range funcName.FindAllSubmatch(source, -1) {
+			tests[string(m[1])] = true
+		}
+		return err
+	}))
+	return tests
+}
+
+// misnamed returns one line for each wrong name in the text of a document. The repository is at top, and
+// tests is the result of declaredTests for it.
+func misnamed(top fs.FS, tests map[string]bool, document, text string) (lines []string) {
 	dir := path.Dir(document)
 	text = codeFence.ReplaceAllString(text, "")
 	for _, name := range quotedIn(text) {
 		if looksLocal.MatchString(name) && walk.Find(top, dir, name) == "" {
 			lines = append(lines, fmt.Sprintf("no file %s", name))
+		}
+		if testName.MatchString(name) && !tests[name] {
+			lines = append(lines, fmt.Sprintf("the repository declares no %s", name))
 		}
 	}
 	tables := 0
@@ -156,7 +185,7 @@ func namesSymbols(columns map[string]int) bool {
 }
 
 // The rules are listed above TestDocumentsNameWhatExists: the files and symbols that a document names must exist.
-// The first case is correct, and each of the others violates one rule. The column 原題 holds a section of the book.
+// The first two cases are correct, and each other one violates a rule. The column 原題 holds a section of the book.
 func TestTheREADMERuleCanFail(t *testing.T) {
 	top := fstest.MapFS{"ch03-x/raft/log.go": {Data: []byte(`package raft
 type Log[T any] struct { committed, applied uint64 }
@@ -166,12 +195,18 @@ var ErrGap error
 func (l *Log[T]) Append() {}
 func Open() {}
 `)}}
+	top["final/log_test.go"] = &fstest.MapFile{Data: []byte("package final\nfunc TestLog_Append(t *testing.T) {}\n")}
+	tests := declaredTests(t, top)
+
 	const table = "| 原題 | file | symbol |\n|---|---|---|\n"
 	for _, c := range []struct{ name, text, want string }{
 		{"all is there", table +
 			"| 3.1 | `raft/log.go` | `Log`, `Log.Append`, `Log.applied` and `Storage.Term` |\n" +
 			"| 3.2 | `raft/` | `Open()`, `First`, `Second`, `ErrGap` |\n" +
 			"| 3.3 | `ch03-x/raft/log.go` | |\n| 3.4 | – | |\nRead `raft/log.go`, run `go run ./ch03-x`.\n", ""},
+		{"a test is in another folder", table + "\nSee `TestLog_Append`.\n", ""},
+		{"a test is gone", table + "\nSee `TestLog_Cut`.\n", "declares no TestLog_Cut"},
+		{"a test has a longer name", table + "\nSee `TestLog`.\n", "declares no TestLog"},
 		{"a file is gone", table + "| 3.1 | `raft/node.go` | `Log` |\n", "no file raft/node.go"},
 		{"a symbol is gone", table + "| 3.1 | `raft/log.go` | `Node` |\n", "declares no Node"},
 		{"a method is gone", table + "| 3.1 | `raft/log.go` | `Log.Cut` |\n", "declares no Log.Cut"},
@@ -184,7 +219,7 @@ func Open() {}
 		{"no table", "# Chapter 3\n", "no table"},
 		{"a table in a code block does not count", "```\n" + table + "```\n", "no table"},
 	} {
-		got := misnamed(top, "ch03-x/REFERENCE.md", c.text)
+		got := misnamed(top, tests, "ch03-x/REFERENCE.md", c.text)
 		if c.want == "" {
 			require.Empty(t, got, c.name)
 			continue
