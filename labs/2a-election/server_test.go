@@ -7,8 +7,6 @@ import (
 	"insideetcd/ch02-raft/paper"
 	"insideetcd/labs/internal/explain"
 	"insideetcd/labs/internal/servers"
-
-	"github.com/stretchr/testify/require"
 )
 
 // shortest is the minimum election timeout, and timeout is the one that the server always picks in these
@@ -51,7 +49,12 @@ func (s *server) campaigns(term uint64) {
 	s.T.Helper()
 	s.Receive(2, term, &paper.TimeoutNow{})
 	s.Output()
-	require.Equal(s.T, paper.Candidate, s.Status().Role, "after TimeoutNow")
+
+	rule := explain.Rule(lang.Text{
+		EN: "campaigns: term is at least 1 and no lower than the server's own, and there are other servers (\"Your own test\")",
+		ZH: "campaigns：term至少是1，且不小於節點的任期；叢集中還要有其他節點（見「自己寫測試」）",
+	})
+	expect(s, rule, labelRole, paper.Candidate, s.Status().Role)
 }
 
 // expect fails the test with an explanation unless want and got print the same.
@@ -72,6 +75,12 @@ var (
 // back until the server's state has been saved.
 func (s *server) answer(from, term uint64, ask *paper.RequestVote) (granted, afterSave bool) {
 	s.T.Helper()
+	rule := explain.Rule(lang.Text{
+		EN: "answer: the argument term must be greater than LastLogTerm, or the request is dropped (\"Your own test\")",
+		ZH: "answer：參數term必須大於LastLogTerm，否則請求會被丟棄（見「自己寫測試」）",
+	})
+	expect(s, rule, "term > LastLogTerm", true, term > ask.LastLogTerm)
+
 	s.Output()
 	s.Receive(from, term, ask)
 	out := s.Output()
