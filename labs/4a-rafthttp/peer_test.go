@@ -45,6 +45,7 @@ func network(t testing.TB) *memnet.Network {
 }
 
 // startPair starts member a and the scripted member b, and waits until a has opened its streams from b.
+// Both members stop when the test ends, even if a failed assertion skips the call to stopPair.
 func startPair(t testing.TB) (a *member, b *scripted) {
 	n := network(t)
 	a = start(t, n, me)
@@ -53,13 +54,15 @@ func startPair(t testing.TB) (a *member, b *scripted) {
 	b.ctx, b.end = context.WithCancel(context.Background())
 	b.client = &http.Client{Transport: &http.Transport{DialContext: n.Host(hostOf(other)).DialContext}}
 	b.server = serve(t, n, other, b)
+	t.Cleanup(func() { stopPair(a, b) })
 
 	a.Tr.AddPeer(other, []string{urlOf(other)})
 	synctest.Wait()
 	return a, b
 }
 
-// stopPair stops both members. It stops a before it closes b's connections and server.
+// stopPair stops both members. It stops a before it closes b's connections and server. It may be called
+// more than once.
 func stopPair(a *member, b *scripted) {
 	b.end()
 	a.Stop()
@@ -107,11 +110,13 @@ func (b *scripted) play(w http.ResponseWriter, r *http.Request, script chan []by
 }
 
 // dial opens the named stream from member a, and returns a reader for the bytes that a writes to it.
+// The stream is closed when the test ends.
 func (b *scripted) dial(stream string) io.ReadCloser {
 	req, err := http.NewRequest(http.MethodGet, urlOf(me)+"/raft/stream/"+stream+"/"+other.String(), nil)
 	require.NoError(b.t, err)
 	response, err := b.client.Do(setHeader(req, other, me))
 	require.NoError(b.t, err)
+	b.t.Cleanup(func() { _ = response.Body.Close() })
 	require.Equal(b.t, http.StatusOK, response.StatusCode)
 	synctest.Wait()
 	return response.Body
