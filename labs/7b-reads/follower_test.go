@@ -135,7 +135,7 @@ func (f *follower) cancel(r *read) {
 // answer responds to a ReadIndex request with the given index. Requests are numbered from 1.
 func (f *follower) answer(request int, index uint64) {
 	label := explain.Sprintf(lang.Text{EN: "request %d was sent", ZH: "是否已發出ReadIndex請求%d"}, request)
-	expect(f, ruleShare, label, true, request <= f.requests)
+	expect(f, ruleShare, label, true, 1 <= request && request <= f.requests)
 	f.Tell(lang.Text{
 		EN: "the leader answers request %d with index %d",
 		ZH: "Leader回應ReadIndex請求%d，給出的索引是%d",

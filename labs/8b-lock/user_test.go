@@ -73,10 +73,10 @@ func (u *user) cancel() {
 	u.server.step(explain.Sprintf(lang.Text{EN: "%s cancels its call", ZH: "%s取消了這次呼叫"}, u.name), u.stop)
 }
 
-// expire revokes the user's lease without telling the user.
+// expire revokes the user's lease without telling the user. It does nothing if the lease has already expired.
 func (u *user) expire() {
 	u.server.step(explain.Sprintf(lang.Text{EN: "the lease of %s expires", ZH: "%s的租約到期"}, u.name), func() {
-		must(u.server.store.LeaseRevoke(&pb.LeaseRevokeRequest{ID: int64(u.session.Lease())}))
+		_, _ = u.server.store.LeaseRevoke(&pb.LeaseRevokeRequest{ID: int64(u.session.Lease())})
 	})
 }
 
