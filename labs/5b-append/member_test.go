@@ -243,7 +243,13 @@ func (m *member) records(segment string) (text string, end int64) {
 // expectRecords checks the entries and HardStates in a segment.
 func (m *member) expectRecords(rule, segment, want string) {
 	m.T.Helper()
-	got, _ := m.records(segment)
+	got, end := m.records(segment)
+	if end == 0 && got != want {
+		got = explain.Sprintf(lang.Text{
+			EN: "this segment is missing or empty; the log's segments are %v",
+			ZH: "這個檔案不存在或者是空的，現有的日誌檔案是%v",
+		}, m.segments())
+	}
 	expect(m, rule, explain.Sprintf(lang.Text{EN: "entries and states in %s", ZH: "%s中的條目和HardState"}, segment),
 		want, got)
 }
