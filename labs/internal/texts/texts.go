@@ -405,8 +405,8 @@ var (
 		ZH: "問答題是按學號%s的執行軌跡作答的，評分用的卻是%s的軌跡，所以答對的題也可能被判錯。",
 	}
 	WrongForm = lang.Text{
-		EN: "Answer %d in %s is %.60q, which earns no points because it is not in the form that the question asks for. A number must be written in digits, with no unit.",
-		ZH: "第%d題在%s中的答案是%.60q，不符合題目要求的格式，所以不能得分。數值要用0到9書寫，不要帶單位。",
+		EN: "Answer %d in %s is %.60q, which earns no points because it is not in the form that the question asks for. Write only the value, without brackets or a unit, and any number in digits.",
+		ZH: "第%d題在%s中的答案是%.60q，不符合題目要求的格式，所以不能得分。只寫答案本身，不要帶括號或單位；數值要用0到9書寫。",
 	}
 	WrongAnswer = lang.Text{
 		EN: "%.60q is not the right answer. Run `go run ./labs question` to see the trace again.",
