@@ -210,8 +210,8 @@ var (
 		ZH: "%s中沒有.lab.json，需要用-lab指定實驗。",
 	}
 	NoTest = lang.Text{
-		EN: "This lab has no test %q. If you have added it yourself, for example for a bonus, run it with:\n  go test ./%s -run %[1]q -v",
-		ZH: "本實驗沒有名為%q的測試。如果這是你自己新加的測試，比如為拓展練習寫的，就用下面的命令執行：\n  go test ./%s -run %[1]q -v",
+		EN: "This lab has no test %q that `check` can run. If you have added it yourself, for example for a bonus, use:\n  go test ./%s -run %[1]q -v",
+		ZH: "本實驗自帶的測試中沒有%q。如果這是你自己新加的測試，比如為拓展練習寫的，就用下面的命令執行：\n  go test ./%s -run %[1]q -v",
 	}
 	VerifyUsage = lang.Text{
 		EN: "Specify a lab, or use -all or -by. For details, run `go run ./labs verify -h`.",
