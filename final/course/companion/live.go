@@ -219,7 +219,7 @@ var liveWords = map[string]lang.Text{
 	"notShown":  {EN: "Revision %s is not among those shown.", ZH: "revision %s不在顯示的範圍內。"},
 	"leased":    {EN: "has a lease", ZH: "有租約"},
 	"leaseEnds": {EN: "lease expires in %s s", ZH: "租約在%s秒後到期"},
-	"value":     {EN: "%s bytes, version %s, created at %s", ZH: "%s位元組，version %s，創建於revision %s"},
+	"value":     {EN: "%s-byte value, version %s, created at %s", ZH: "%s位元組，version %s，創建於revision %s"},
 
 	// The timeline.
 	"now":       {EN: "Live", ZH: "現在"},

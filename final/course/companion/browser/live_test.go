@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/chromedp/cdproto/emulation"
+	"github.com/chromedp/cdproto/page"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 	"github.com/stretchr/testify/assert"
@@ -137,9 +138,11 @@ func TestTheLiveCluster(t *testing.T) {
 		{"bad input is rejected", badInputIsRejected},
 		{"put, get and del", keysCanBeWrittenReadAndDeleted},
 		{"leases", aLeaseOwnsAKey},
+		{"labels fit", labelsFitTheirPanels},
 		{"watches", watchesStreamUntilTheyAreStopped},
 		{"the arrow keys recall commands", arrowKeysRecallCommands},
 		{"Send passes the focus to the prompt", sendPassesTheFocusToThePrompt},
+		{"buttons that go away pass the focus", buttonsThatGoAwayPassTheFocus},
 		{"heartbeats travel", heartbeatsTravel},
 		{"ten tabs", tenTabsShowTheCluster},
 		{"the server goes and comes back", theServerGoesAndComesBack},
@@ -199,6 +202,59 @@ func eachHopLeadsToItsCode(t *testing.T, b *liveTab) {
 	assert.Contains(t, links[1], "/book/en/")
 	b.open(links[0])
 	assert.Contains(t, b.text(":target"), "hop.")
+}
+
+// slowestPath is a script that gives the path of a put its longest notes, as far to the right as they can be. All
+// steps happen at the very end of a slow request, and every disk has the note %q.
+const slowestPath = `(json => Response.prototype.json = async function () {
+	const body = await json.call(this);
+	body.hops?.slice(1).forEach(hop => hop.ms = 1000);
+	body.hops?.slice(0, -1).filter(hop => ["saving", "received"].includes(hop.step)).forEach(hop => hop.ms = 900);
+	body.rows?.filter(row => row.layer === "WAL").forEach(row => row.note = %q);
+	return body;
+})(Response.prototype.json)`
+
+// labelsFitTheirPanels deletes a key, and then writes another one until the deletion is older than the axis of
+// revisions. That other key has a long name and a long lease. No label may overlap another or leave its picture, and
+// the caption must keep the value apart from the numbers around it.
+func labelsFitTheirPanels(t *testing.T, b *liveTab) {
+	const (
+		key       = "/registry/services/endpoints/default/kubernetes"
+		isRedrawn = `$$(".lower .room").every(room => Math.abs(room.firstChild.clientWidth - room.clientWidth) <= 1)`
+		outside   = `$$(".lower .picture text")
+			.filter(e => e.getBoundingClientRect().right > e.closest(".room").getBoundingClientRect().right + 1)
+			.map(e => e.textContent)`
+	)
+	lease := strings.Fields(b.insist("lease grant 99999999").Text)[1]
+	put := "put " + key + " 3 --lease=" + lease
+	for _, line := range []string{"put gone 1", "del gone", put, put, put, put} {
+		b.insist(line)
+	}
+	b.open("/en/live") // so that the URL can only name the last request
+	last := b.insist(put)
+	b.waitFor(`location.search.includes("traceID")`)
+	query := eval[string](b.tab, `location.search`)
+
+	// The notes are the text notWaitedFor in final/cmd/cluster/timeline.go.
+	for _, in := range []struct{ language, note, size string }{
+		{"en", "on disk, not waited for", "1-byte value"},
+		{"zh-TW", "已寫入磁碟，不必等它", "1位元組"},
+		{"zh-CN", "已写入磁盘，不必等它", "1字节"},
+	} {
+		script := page.AddScriptToEvaluateOnNewDocumentParams{Source: fmt.Sprintf(slowestPath, in.note)}
+		command(b.tab, page.AddScriptToEvaluateOnNewDocument, script)
+		b.open("/" + in.language + "/live" + query)
+		b.waitFor(`$(".keyspace figcaption b")?.textContent === "revision %s"`, last.Revision)
+		assert.Contains(t, b.text(".keyspace figcaption"), last.Revision+` · "3" · `+in.size)
+
+		for _, size := range [][2]int64{{1440, 900}, {1366, 625}, {1280, 585}, {360, 640}} {
+			b.resize(size[0], size[1])
+			b.waitFor(`innerWidth === %d && %s`, size[0], isRedrawn)
+			b.waitFor(`$("[data-key=gone]")?.textContent.includes("†") && $(".keyspace .end")?.textContent.includes("9999")`)
+			assert.Empty(t, b.overlaps(".lower .picture text"), "%s at %v", in.language, size)
+			assert.Empty(t, eval[[]string](b.tab, outside), "%s at %v", in.language, size)
+		}
+	}
 }
 
 // theURLRestoresTheView selects a key's revision, a hop (with j) and a member (with 2), and pauses the page (with

@@ -2,7 +2,7 @@
 // a capsule that begins with a bead at its revision and lasts until the next value.
 
 import { html } from "./vendor/preact-htm.js";
-import { fit, pressable, range, Sized } from "./draw.js";
+import { fit, pressable, range, Sized, widthOf } from "./draw.js";
 import { isDown, roleOf } from "./live-members.js";
 import { say, Walk } from "./live-parts.js";
 
@@ -100,10 +100,10 @@ function Explanation({ keyspace, chosen, isChosen }) {
     return chosen.revision ? say("notShown", chosen.revision) : say("count", keyspace.count);
   }
 
-  const revision = html`<b>revision ${value.revision}</b>`;
+  const revision = html`<b>revision ${value.revision}</b> ·`;
   if (value.deleted) return html`${revision} ${say("deleted")}`;
   const details = say("value", value.size, value.version, value.created);
-  return html`${revision} <code>${value.text}</code> · ${details}`;
+  return html`${revision} <code>"${value.text}"</code> · ${details}`;
 }
 
 // layout picks as many of the most recently written keys as fit. It sorts them by name, so that a
@@ -156,8 +156,8 @@ function Revisions({ keyspace, width, height, isChosen, onChoose }) {
 function KeyRow({ row, y, grid, isChosen, onChoose }) {
   const { name, values, leased, ttl } = row;
   const { width } = grid;
-  const nameWidth = leased ? width - 150 : width;
   const lease = leased && (ttl === undefined ? say("leased") : say("leaseEnds", ttl));
+  const nameWidth = lease ? width - widthOf(lease) - 10 : width;
 
   function drawValue(value, i) {
     const newer = values[i - 1];
@@ -183,11 +183,12 @@ function KeyRow({ row, y, grid, isChosen, onChoose }) {
 }
 
 // Value draws one value of a key as a capsule, or a deletion as a dagger (†). A bead marks the
-// revision of the write, unless that is older than the first revision on the axis.
+// revision of the write, unless that is older than the first revision on the axis. The dagger of
+// such an old deletion is drawn to the left of that revision.
 function Value({ value, name, from, to, isNewest, isBeforeAxis, marked, onChoose }) {
   const { revision, deleted } = value;
   const text = deleted ? say("deleted") : value.text;
-  const indent = isBeforeAxis ? 12 : 21;
+  const indent = isBeforeAxis ? 15 : 21;
   const label = fit(text, (to - from - indent - 2) * 0.96);
   const capsule = { width: to - from, height: 2 * capsuleRadius, rx: capsuleRadius };
   const button = pressable(undefined, () => onChoose({ key: name, revision }));
@@ -202,7 +203,7 @@ function Value({ value, name, from, to, isNewest, isBeforeAxis, marked, onChoose
     <g class=${marked ? "" : "value"} transform="translate(${from} 23)" ...${button}>
       <title>${name}, revision ${revision}: ${text}</title>
       ${(marked || !deleted) && html`<rect ...${capsule} class=${looks.capsule} />`}
-      ${deleted && html`<text x="12" y="17" class="mid strong">†</text>`}
+      ${deleted && html`<text x=${indent - 9} y="17" class="mid strong">†</text>`}
       ${!deleted && !isBeforeAxis && html`<circle cx="12" cy="12" r="4" class=${looks.bead} />`}
       <text x=${indent} y="16.5" class=${looks.text}>${label}</text>
     </g>

@@ -88,7 +88,7 @@ function Caption({ hop, onStep }) {
 function layout(timeline, width, height) {
   const hasNotes = width > 600;
   const left = hasNotes ? 156 : 100;
-  const right = width - (hasNotes ? 184 : 24);
+  const right = width - (hasNotes ? 232 : 24); // The longest note must fit after the last hop.
   const totalMillis = timeline.hops.at(-1).ms || 1;
   const rowHeight = Math.min(38, (height - axisHeight) / timeline.rows.length);
   const x = ms => left + (ms / totalMillis) * (right - left);
