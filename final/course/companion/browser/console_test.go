@@ -165,6 +165,24 @@ func sendPassesTheFocusToThePrompt(t *testing.T, b *liveTab) {
 	assert.True(t, eval[bool](b.tab, isAtPrompt), "after Enter")
 }
 
+// buttonsThatGoAwayPassTheFocus presses "Three experiments", an experiment's Close and a watch's Stop. The focus must
+// move to something nearby on which another Enter does nothing.
+func buttonsThatGoAwayPassTheFocus(t *testing.T, b *liveTab) {
+	press := func(button, next string) {
+		b.waitFor(`$(%q)`, button)
+		eval[any](b.tab, fmt.Sprintf(`$(%q).focus()`, button))
+		b.press(kb.Enter)
+		b.waitFor(`document.activeElement.matches(%q)`, next)
+	}
+
+	b.insist("watch focus")
+	press(".watching button", "[role=log]")
+	b.insist("put focus 1")
+	press("main > header > button:not(#record)", ".experiments h2")
+	press("[data-experiment=forward] button:enabled", ".guide")
+	press(".guide > button:last-child", "h1")
+}
+
 // startExperiment starts an experiment, and returns the name of the member that it is about.
 func (b *liveTab) startExperiment(name string) string {
 	b.t.Helper()

@@ -52,6 +52,7 @@ func TestThePageFollowsADrillWithoutClosingTheHints(t *testing.T) {
 	b.waitFor(`$("#findings .harm")?.textContent.includes("wrong about 7 of the keys")`)
 	assert.Contains(t, b.text("#story"), "erased")
 	assert.Equal(t, "revealed", b.text("h1"))
+	assert.Equal(t, "headline", eval[string](b, `document.activeElement.id`), "the hint that had the focus is gone")
 	assert.Empty(t, b.findings())
 
 	b.resize(390, 800)

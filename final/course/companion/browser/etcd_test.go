@@ -173,6 +173,11 @@ func TestAWalkWorksWithoutTheDownload(t *testing.T) {
 	assert.Contains(t, b.text("#download"), "502 Bad Gateway")
 	assert.Contains(t, b.text("#download"), "GOPROXY")
 
+	// The button is hidden during an attempt, so the notice takes the focus.
+	b.click("#retry")
+	b.waitFor(`$("#download[data-failed]")`)
+	assert.Equal(t, "download", eval[string](b, `document.activeElement.id`))
+
 	isInOrder.Store(true)
 	b.click("#retry")
 	b.waitFor(`$(".versions") && !$("#download")`)

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/chromedp/chromedp/kb"
 	"github.com/stretchr/testify/assert"
 
 	"insideetcd/ch01-intro/support/testenv"
@@ -100,6 +101,58 @@ func TestTheFirstMoveIsOnAPhonesFirstScreen(t *testing.T) {
 			assert.True(t, b.isUncovered("#read"), screen)
 			assert.Zero(t, b.overflow(), screen)
 		}
+	}
+}
+
+// The sentence explains the result, so it must be in view even if the player has scrolled down to the button.
+func TestAPhoneShowsTheSentenceOfAResult(t *testing.T) {
+	testenv.Long(t)
+	b := newGameTab(t)
+	b.resize(360, 640)
+	for _, level := range []game.Level{game.Levels[0], game.Levels[3]} {
+		b.open("/zh-CN/game?level=" + level.ID + "&moves=" + level.Solution)
+		for _, step := range []struct{ button, phase string }{
+			{"#read", "won"}, {"#putBack", "stopped"}, {"#resume", "finished"},
+		} {
+			b.waitFor(`$(%q)`, step.button)
+			eval[any](b, `$("`+step.button+`").scrollIntoView({block: "center"})`)
+			b.click(step.button)
+			b.waitFor(`$("[data-phase=%s]")`, step.phase)
+
+			// Whether the top bar is shown depends on how the page has scrolled.
+			for _, isShown := range []bool{true, false} {
+				b.waitFor(`$(".bar").classList.toggle("shown", %t) === %[1]t && !document.getAnimations().length`, isShown)
+				assert.True(t, b.isUncovered(".sentence"), "%s, %s, top bar: %t", level.ID, step.phase, isShown)
+			}
+		}
+	}
+}
+
+// Each of these buttons goes away or becomes disabled when it is pressed.
+func TestOneEnterTooManySpendsNoMove(t *testing.T) {
+	testenv.Long(t)
+	level := game.Levels[0]
+	b := newGameTab(t)
+	for _, c := range []struct {
+		query, button string
+		presses       int
+		done          string
+	}{
+		{"", "#hint", len(level.Hints) + 1, `$$(".tip p").length > 4`},
+		{"", "[data-node=S2]", 2, `!location.search.endsWith("=")`}, // chooses a move from the node's menu
+		{"&solution=" + level.Solution, "#tryIt", 1, `$(".moves")`},
+		{"&solution=" + level.Solution, "#nextLevel", 1, `$(".moves")`},
+	} {
+		b.openGame("level=" + level.ID + c.query)
+		b.waitFor(`$(%q)`, c.button)
+		eval[any](b, `$("`+c.button+`").focus()`)
+		b.press(strings.Repeat(kb.Enter, c.presses))
+		b.waitFor("%s", c.done)
+		assert.True(t, eval[bool](b, `$("main").contains(document.activeElement)`), c.button)
+
+		before := b.address()
+		b.press(kb.Enter)
+		assert.Equal(t, before, b.address(), c.button)
 	}
 }
 

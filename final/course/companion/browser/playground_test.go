@@ -47,22 +47,45 @@ func TestThePlaygroundKeepsRunningDuringActions(t *testing.T) {
 	b.waitFor(`$(".acts dl")?.textContent.includes("Datax=1")`) // This is the label "Data" and the value "x=1".
 }
 
-// Restart and Undo become disabled when there is nothing left to restart or to undo.
-func TestTheFocusMovesToTheNextControlOfThePlayground(t *testing.T) {
+// Restart and Undo become disabled when there is nothing left to restart or to undo. The buttons that follow them
+// would partition the cluster and start it again.
+func TestOneEnterTooManyDoesNothingInThePlayground(t *testing.T) {
 	b := newTab(t, pages)
-	for button, next := range map[string]string{"restart": "wall", "undo": "reset"} {
+	for _, button := range []string{"restart", "undo"} {
 		b.open("/en/playground")
 		b.click("#crash")
 		b.waitFor(`!$("#restart").disabled`)
 		eval[any](b, `$("#`+button+`").focus()`)
 		b.press(kb.Enter)
 		b.waitFor(`$("#%s").disabled`, button)
-		assert.Equal(t, next, eval[string](b, `document.activeElement.id`), "after %s", button)
+		assert.Equal(t, "pane", eval[string](b, `document.activeElement.id`), "after %s", button)
 
-		// An Enter that is still held down must not press the next button too.
 		eval[any](b, `addEventListener("click", () => window.wasClicked = true, true)`)
-		b.repeatEnter()
+		b.press(kb.Enter)
 		assert.False(t, eval[bool](b, `"wasClicked" in window`), "after %s", button)
+	}
+}
+
+// While the clock runs, a message would arrive and take the focus with it.
+func TestMessagesAreTabStopsOnlyWhileTheClockIsPaused(t *testing.T) {
+	const messages = `$$(".stage > svg [data-message][role=button]")`
+	b := newTab(t, pages)
+	b.openRunning("")
+	b.waitFor(`%s.length > 0 && document.getAnimations().map(a => a.playbackRate = 0)`, messages)
+	assert.False(t, eval[bool](b, messages+`.some(e => e.tabIndex === 0)`))
+
+	b.press(" ")
+	b.waitFor(`$("#play").ariaLabel === "Play"`)
+	assert.True(t, eval[bool](b, messages+`.every(e => e.tabIndex === 0)`))
+
+	// Dropping the messages removes them too.
+	for eval[bool](b, messages+`.length > 0`) {
+		key := eval[string](b, `(e => (e.focus(), e.dataset.message))(`+messages+`[0])`)
+		b.press(kb.Enter)
+		b.waitFor(`$("[data-act^=drop]:focus")`)
+		b.press(kb.Enter)
+		b.waitFor(`!$("[data-message='%s'][role=button]")`, key)
+		b.waitFor(`$("#pane:focus, #pane :focus")`)
 	}
 }
 

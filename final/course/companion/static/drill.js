@@ -2,7 +2,7 @@
 // only fetches it again, and replaces the parts that have changed. The other parts stay as the reader
 // has left them, with their open hints and selected text.
 
-import { $, $$, addCopyButton } from "./page.js";
+import { $, $$, addCopyButton, passFocus } from "./page.js";
 
 const interval = 1000; // in milliseconds
 const parts = $$(".changing");
@@ -23,6 +23,7 @@ function update(part, html) {
   if (rendered.get(part) === html) return;
 
   rendered.set(part, html);
+  passFocus(`#${part.id} *`, $("h1"));
   part.innerHTML = html;
   $$("pre.command", part).forEach(addCopyButton);
 }

@@ -5,7 +5,7 @@
 // A name is identified by its position, as in raft/log.go:76:19. In the URL of a file, the
 // parameter "name" is the position of the name that the panel describes.
 
-import { $, $$, element, onKey } from "./page.js";
+import { $, $$, element, onKey, passFocus } from "./page.js";
 import { isInView } from "./etcd-lines.js";
 import { request } from "./fetch.js";
 import { awaitWork, isSite, top } from "./server.js";
@@ -171,7 +171,10 @@ export function setUpNames() {
   document.body.addEventListener("pointerover", handlePointer);
   document.body.addEventListener("click", handleClick);
   document.body.addEventListener("keydown", handleKey);
-  const close = () => (panel.hidden = true);
+  const close = () => {
+    passFocus("#lookup *", $(".whole .lines, .origin var"));
+    panel.hidden = true;
+  };
   $("button", panel).onclick = close;
   onKey("Escape", close);
 

@@ -3,7 +3,7 @@
 // an excerpt of code. In a walk, the module switches between the versions of each excerpt, and
 // scrolls to the lines that the text links to. See pages/etcd.html for the markup.
 
-import { $, $$, recall, remember } from "./page.js";
+import { $, $$, passFocus, recall, remember } from "./page.js";
 import { isInView, setUpRecordings } from "./etcd-lines.js";
 import { setUpNames } from "./etcd-names.js";
 import { scroller } from "./place.js";
@@ -13,6 +13,7 @@ import { awaitWork } from "./server.js";
 
 async function download(notice) {
   const bar = $("progress", notice);
+  passFocus("#retry", notice);
   bar.hidden = false;
   delete notice.dataset.failed;
 

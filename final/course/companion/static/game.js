@@ -262,6 +262,7 @@ async function restore() {
   const run = runOf(simulator, moves, { restored: 1 });
   const stop = firstDifference(run, state.run);
   update({ run, step: run.start, count: 0, phase: "showing", isRestored: true, problem: "" });
+  $(".board").scrollIntoView();
   if (stop < 0 || stop > endOf(run, moves.length)) return finish();
 
   await showMoves(stop, isWanted);

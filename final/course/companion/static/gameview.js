@@ -24,24 +24,22 @@ function harmCue({ logs, lost, read }) {
   return { dataset: { mark: `${entry.index}/t${entry.term}`, notes } };
 }
 
-// restoreFocus moves the focus to the primary button or to a legal move, if the button that had the
-// focus has been removed or disabled.
-function restoreFocus() {
-  if (!navigator.userActivation?.hasBeenActive) return;
-  passFocus("body, :disabled", $(".board .primary, .moves [aria-disabled=false]"));
-}
-
 export function Game(props) {
   const { run, step, phase, sentence, problem, loading, menu, on } = props;
   const isPlaying = phase === "playing";
   const picture = { run, step, say, on, place: {}, isPlayground: true };
   if (phase === "won") picture.cue = harmCue(run);
-  useLayoutEffect(restoreFocus);
+
+  // A lost focus waits on the sentence, where one Enter too many spends no move.
+  const hadFocus = $("main").contains(document.activeElement);
+  useLayoutEffect(() => {
+    if (hadFocus) passFocus("body, .sentence", $(".board .primary") ?? $(".sentence"));
+  });
 
   return html`
     <${Brief} ...${props} />
     <section class="board" data-phase=${run && phase}>
-      <p class="sentence" aria-live="polite">${sentence}</p>
+      <p class="sentence" tabindex="0" aria-live="polite">${sentence}</p>
       ${problem && html`<p class="fault" role="alert">${problem}</p>`}
       ${loading && html`<${Loading} ...${loading} />`}
       ${phase === "ending" && html`<${Ending} ...${props} />`}
@@ -340,7 +338,7 @@ function Notes({ run, level, phase, moves, count, hints, bestOf, on }) {
         <button id="again" onclick=${on.restart}>${say("reset")}</button>
         ${
           isPlaying &&
-          html`<button id="hint" disabled=${!hintsLeft} onclick=${on.hint}>
+          html`<button id="hint" aria-disabled=${!hintsLeft} onclick=${hintsLeft > 0 && on.hint}>
             ${say("askHint", hintsLeft)}
           </button>`
         }

@@ -80,7 +80,7 @@ export function Experiments({ view, change }) {
 
   return html`
     <figure class="experiments">
-      <h2>${say("experiments")} <span>${!isReady(view) && say("notReady")}</span></h2>
+      <h2 tabindex="-1">${say("experiments")} <span>${!isReady(view) && say("notReady")}</span></h2>
       <ul>
         ${Object.keys(experiments).map(drawChoice)}
       </ul>

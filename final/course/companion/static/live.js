@@ -8,8 +8,8 @@
 // request. It then shows a waterfall, which is a timeline of the request's hops: the points in the
 // code that the request passed.
 
-import { html, render, useEffect, useReducer } from "./vendor/preact-htm.js";
-import { $, onKey } from "./page.js";
+import { html, render, useEffect, useLayoutEffect, useReducer } from "./vendor/preact-htm.js";
+import { $, onKey, passFocus } from "./page.js";
 import { ask, poll, Refusal } from "./live-ask.js";
 import { canRecord, hasSources, isBook, messageOf, say, Walk } from "./live-parts.js";
 import { Console, noRequest } from "./live-console.js";
@@ -155,7 +155,10 @@ async function toggleRecording(isRecording, change) {
 
 function showExperiments(change) {
   change(noRequest);
-  requestAnimationFrame(() => $(".experiments")?.scrollIntoView({ block: "nearest" }));
+  requestAnimationFrame(() => {
+    passFocus("h1", $(".experiments h2"));
+    $(".experiments")?.scrollIntoView({ block: "nearest" });
+  });
 }
 
 function chooseMember(member, change) {
@@ -209,6 +212,12 @@ function Live() {
 
   useEffect(() => bindKeys(change), []);
 
+  // A lost focus moves to the start of its part of the page.
+  const part = document.activeElement.closest(".lower > *, main");
+  useLayoutEffect(() => {
+    if (part) passFocus("body, :disabled", $("[tabindex]", part.isConnected ? part : $("main")));
+  });
+
   return html`
     <header>
       <${Sentence} view=${view} gone=${gone} />
@@ -245,7 +254,7 @@ function Sentence({ view, gone }) {
 
   return html`
     <div class=${gone && "lost"}>
-      <h1 class="sentence" aria-live="polite">${sentence.lead}${sentence.trouble}</h1>
+      <h1 class="sentence" tabindex="-1" aria-live="polite">${sentence.lead}${sentence.trouble}</h1>
       <p>${sentence.why} <${Walk} id=${sentence.walk} /></p>
       ${!hasSources && html`<p class="quiet">${say("noSources")}</p>`}
     </div>

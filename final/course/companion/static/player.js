@@ -18,7 +18,7 @@
 // window of its steps is loaded, which follows the reader. Steps are numbered from the start of
 // that window, whereas moves are counted from the start of the simulation.
 
-import { $, $$, onKey } from "./page.js";
+import { $, $$, onKey, passFocus } from "./page.js";
 import { html, render } from "./vendor/preact-htm.js";
 import { showCode } from "./code.js";
 import { range } from "./draw.js";
@@ -145,7 +145,9 @@ function set(change) {
     slide: firstCue && `${cues.indexOf(state.chosen) + 1} / ${cues.length}`,
     running: state.playing && runsOnItsOwn(state.step),
   };
+  const hadFocus = pane.contains(document.activeElement);
   render(html`<${Pane} ...${props} />`, pane);
+  if (hadFocus) passFocus("body, :disabled", pane);
   if (state.run) showCode(props);
 }
 

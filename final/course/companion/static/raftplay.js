@@ -10,7 +10,7 @@ import { html, useLayoutEffect, useState } from "./vendor/preact-htm.js";
 import { pathThrough, range } from "./draw.js";
 import { pressedOnce } from "./live-guards.js";
 import { scaleOf } from "./motion.js";
-import { $, $$, passFocus } from "./page.js";
+import { $, $$ } from "./page.js";
 import { freshWrite } from "./raftmenu.js";
 import { cutsAt, majorityOf, nameOf } from "./raftrun.js";
 import { sidesOf } from "./walls.js";
@@ -68,9 +68,6 @@ export function Actions({ run, step, place, playing, say, on }) {
       ${text}
     </button>
   `;
-
-  // After a click, the focus does not move, because Space would press the next button.
-  useLayoutEffect(() => passFocus(":disabled:focus-visible", $(".actions :focus ~ :enabled")));
 
   return html`
     <div class="actions" onkeydown=${pressedOnce.onkeydown}>

@@ -101,6 +101,7 @@ export function Stage(props) {
       small: run.lanes.length > 3 && Math.min(ring?.width, ring?.height) < 320,
       onNode: menuFor("node"),
       onMessage: menuFor("message"),
+      playing: props.playing,
     };
     // Until the first entry exists, show the election timers instead of the empty logs.
     const showsTimers = !hasEntries(props) && ringProps.nodes.some(node => node.timer);

@@ -61,6 +61,7 @@ const loadHalfHeight = 10;
  *   They refer to the client by the position that follows the last node.
  * @param {Function} [props.onNode] Called with the node that was pressed, and the event.
  * @param {Function} [props.onMessage] The same for a message.
+ * @param {boolean} [props.playing] Makes Tab skip the messages.
  */
 export function Ring(props) {
   const { nodes, messages = [], cuts = [], width, height, client, onNode, onMessage } = props;
@@ -94,7 +95,9 @@ export function Ring(props) {
     const message = messages[i];
     const isUnderWay = message.at < 1 && !message.ended;
     const onPress = onMessage && isUnderWay && (event => onMessage(message, event));
-    return html`<${Message} key=${message.key} arrow=${arrows[i]} ...${{ message, onPress }} />`;
+    const button = pressable(`${message.label} ${message.load ?? ""}`, onPress);
+    if (onPress && props.playing) button.tabindex = -1;
+    return html`<${Message} key=${message.key} arrow=${arrows[i]} ...${{ message, button }} />`;
   }
 
   function drawNode(node, i) {
@@ -315,10 +318,9 @@ function Track({ message, transform, length, stop }) {
 
 // Message draws a short arrow with its load. A new message is animated as coming from its sender.
 // If the next frame no longer has the message, the animation moves it to the end of its journey.
-function Message({ message, arrow, onPress }) {
+function Message({ message, arrow, button }) {
   const { key, turn } = message;
   const { tip, load, angle } = arrow;
-  const button = pressable(`${message.label} ${message.load ?? ""}`, onPress);
   const to = message.at < 1 ? `end of ${key}` : undefined;
   const motion = !message.ended && thing(`message ${key}`, { from: `start of ${key}`, to, turn });
   const tail = Math.min(tip, 30);
