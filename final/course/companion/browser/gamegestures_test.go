@@ -119,6 +119,11 @@ func TestAPhoneShowsTheSentenceOfAResult(t *testing.T) {
 			b.click(step.button)
 			b.waitFor(`$("[data-phase=%s]")`, step.phase)
 
+			if step.phase == "stopped" {
+				b.waitFor(`!$(".bar.shown") && !document.getAnimations().length`)
+				assert.True(t, b.isUncovered(".stage"), "%s: the picture of the replay", level.ID)
+			}
+
 			// Whether the top bar is shown depends on how the page has scrolled.
 			for _, isShown := range []bool{true, false} {
 				b.waitFor(`$(".bar").classList.toggle("shown", %t) === %[1]t && !document.getAnimations().length`, isShown)

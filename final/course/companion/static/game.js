@@ -89,6 +89,12 @@ function sentenceAfter(run, count) {
 
 // ---------- Showing a run ----------
 
+// showBoard scrolls past the goal on a phone. It hides the top bar, which scrolling up brings back.
+function showBoard() {
+  $(".board").scrollIntoView();
+  requestAnimationFrame(() => $(".bar").classList.remove("shown"));
+}
+
 // advance animates the steps up to end, and speeds up if there are many of them. It skips over
 // steps that have nothing to animate, and calls onArrival after each step that it shows. With
 // reduced motion, it shows only the last step.
@@ -213,7 +219,7 @@ async function play(moves, isFromLink = false) {
     problem: "",
     boast: "",
   });
-  if (count > 0) $(".board").scrollIntoView(); // On a phone, the board begins below the goal.
+  if (count > 0) showBoard();
   await showMove(Infinity, isWanted);
   if (!run.lost || !isWanted()) return;
 
@@ -230,7 +236,7 @@ async function watch(moves) {
   const isWanted = interrupt();
   update({ run, moves, phase: "showing", isWatching: true });
   history.replaceState(null, "", solutionLink());
-  $(".board").scrollIntoView();
+  showBoard();
   await pause();
   await showMoves(Infinity, isWanted);
   showHarm(isWanted);
@@ -262,7 +268,7 @@ async function restore() {
   const run = runOf(simulator, moves, { restored: 1 });
   const stop = firstDifference(run, state.run);
   update({ run, step: run.start, count: 0, phase: "showing", isRestored: true, problem: "" });
-  $(".board").scrollIntoView();
+  showBoard();
   if (stop < 0 || stop > endOf(run, moves.length)) return finish();
 
   await showMoves(stop, isWanted);
