@@ -204,12 +204,17 @@ func eachHopLeadsToItsCode(t *testing.T, b *liveTab) {
 	assert.Contains(t, b.text(":target"), "hop.")
 }
 
-// slowestPath is a script that gives the path of a put its longest notes, as far to the right as they can be. All
-// steps happen at the very end of a slow request, and every disk has the note %q.
+// slowestPath is a script that gives the path of a put its longest notes, in the worst places. Every disk has the note
+// %q. The leader's disk finishes halfway, so that its note reaches the arrow of a reply. All other steps happen at the
+// very end of a slow request.
 const slowestPath = `(json => Response.prototype.json = async function () {
 	const body = await json.call(this);
+	const leaderDisk = body.hops?.find(hop => hop.step === "saving")?.row;
 	body.hops?.slice(1).forEach(hop => hop.ms = 1000);
-	body.hops?.slice(0, -1).filter(hop => ["saving", "received"].includes(hop.step)).forEach(hop => hop.ms = 900);
+	body.hops?.slice(0, -1).forEach(hop => {
+		if (["saving", "received"].includes(hop.step)) hop.ms -= 100;
+		if (hop.row === leaderDisk) hop.ms -= 500;
+	});
 	body.rows?.filter(row => row.layer === "WAL").forEach(row => row.note = %q);
 	return body;
 })(Response.prototype.json)`
@@ -220,6 +225,7 @@ const slowestPath = `(json => Response.prototype.json = async function () {
 func labelsFitTheirPanels(t *testing.T, b *liveTab) {
 	const (
 		key       = "/registry/services/endpoints/default/kubernetes"
+		labels    = ".lower .picture :is(text, :nth-child(1 of .head.reply))" // the replies share one arrowhead
 		isRedrawn = `$$(".lower .room").every(room => Math.abs(room.firstChild.clientWidth - room.clientWidth) <= 1)`
 		outside   = `$$(".lower .picture text")
 			.filter(e => e.getBoundingClientRect().right > e.closest(".room").getBoundingClientRect().right + 1)
@@ -251,7 +257,7 @@ func labelsFitTheirPanels(t *testing.T, b *liveTab) {
 			b.resize(size[0], size[1])
 			b.waitFor(`innerWidth === %d && %s`, size[0], isRedrawn)
 			b.waitFor(`$("[data-key=gone]")?.textContent.includes("†") && $(".keyspace .end")?.textContent.includes("9999")`)
-			assert.Empty(t, b.overlaps(".lower .picture text"), "%s at %v", in.language, size)
+			assert.Empty(t, b.overlaps(labels), "%s at %v", in.language, size)
 			assert.Empty(t, eval[[]string](b.tab, outside), "%s at %v", in.language, size)
 		}
 	}

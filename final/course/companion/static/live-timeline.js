@@ -8,7 +8,7 @@
 // explains it.
 
 import { html } from "./vendor/preact-htm.js";
-import { hue, pressable, range, Sized } from "./draw.js";
+import { hue, pressable, range, Sized, widthOf } from "./draw.js";
 import { hasSources, say, Walk, walkAt } from "./live-parts.js";
 import * as Server from "./server.js";
 
@@ -182,9 +182,10 @@ function RowName({ row, timeline, grid }) {
 // RowNote draws the note that describes the outcome of a row. The note goes after the row's last
 // hop, and after any reply whose arrow would otherwise run through the text.
 function RowNote({ row, timeline, grid }) {
-  const noteWidth = 110;
   const { points } = grid;
   const y = grid.y(row);
+  const text = timeline.rows[row].note + durationNote(row, timeline, points);
+  const noteWidth = widthOf(text) + 14;
 
   let x = points[timeline.hops.findLastIndex(hop => hop.row === row)].x;
   for (const link of timeline.links.filter(({ kind }) => kind === "reply")) {
@@ -194,7 +195,6 @@ function RowNote({ row, timeline, grid }) {
     if (from.y === y || crossesNote) x = Math.max(x, to.x - 6);
   }
 
-  const text = timeline.rows[row].note + durationNote(row, timeline, points);
   return html`<text x=${x + 14} y=${y + 4.5} class="soft clear">${text}</text>`;
 }
 
