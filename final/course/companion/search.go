@@ -1,7 +1,9 @@
 package companion
 
 import (
+	"bytes"
 	"fmt"
+	"html"
 	"html/template"
 	"io/fs"
 	"maps"
@@ -36,17 +38,32 @@ type entry struct {
 	File   string   `json:"file,omitempty"`
 	Line   int      `json:"line,omitempty"`
 	Quoted []string `json:"quoted,omitempty"`
+
+	// Lines is the number of lines in File. Only one of a file's entries has it, and none if the file is missing.
+	Lines int `json:"lines,omitempty"`
 }
 
 var (
-	markup   = regexp.MustCompile("(?s)<!--.*?-->|</?[a-z]+>|\\]\\([^)]*\\)|[`*\\[|]")
+	markup   = regexp.MustCompile(`(?s)<!--.*?-->|<[^>]*>`)
 	listItem = regexp.MustCompile(`(?m)^- .*`)
 	quoted   = regexp.MustCompile("`.+?`|[\"“「].+?[\"”」]")
 )
 
-// plain converts Markdown to a single line of plain text.
+// plain converts Markdown to a single line of plain text. It takes the text from the rendered HTML, because only the
+// parser knows whether a character such as [ or * is markup or part of the code.
 func plain(markdown string) string {
-	return strings.Join(strings.Fields(markup.ReplaceAllString(markdown, "")), " ")
+	var rendered bytes.Buffer
+	source := []byte(markdown)
+	_ = markdownRenderer.Render(&rendered, source, markdownParser.Parse(source)) // writing to a buffer never fails
+
+	text := html.UnescapeString(markup.ReplaceAllString(rendered.String(), ""))
+	return strings.Join(strings.Fields(text), " ")
+}
+
+// countLines returns the number of lines in a source file, or 0 if it cannot be read.
+func countLines(files fs.FS, name string) int {
+	text, _ := fs.ReadFile(files, name)
+	return bytes.Count(text, []byte("\n"))
 }
 
 // index serves the search index as JSON.
@@ -69,7 +86,8 @@ func (c *companion) serveDeclarations(p *page) {
 	}
 
 	var places []walk.Place
-	if c.ShowEtcd && c.etcd.current().files != nil {
+	hasSource := c.ShowEtcd && c.etcd.current().files != nil
+	if hasSource {
 		places = c.declared()
 	} else {
 		for _, file := range slices.Sorted(maps.Keys(isCited)) {
@@ -82,6 +100,9 @@ func (c *companion) serveDeclarations(p *page) {
 		e := etcdEntry(p, "source", place)
 		if !c.ShowEtcd || (c.Site && !isCited[place.Path]) { // a static site has only the files that it cites
 			e.URL = place.URL()
+		}
+		if hasSource && place.Symbol == "" {
+			e.Lines = countLines(c.etcd.current().files, place.File())
 		}
 		entries = append(entries, e)
 	}
@@ -307,10 +328,15 @@ func (c *companion) names(p *page) (names []entry) {
 		}
 	}
 
+	isCounted := map[string]bool{}
 	for _, n := range ours {
 		e := entry{Kind: "name", Title: n.Name, Where: n.File, URL: p.Link(n.File), File: n.File}
 		if n.Line > 0 { // a package has no line number
 			e.URL += fmt.Sprint("#L", n.Line)
+		}
+		if !isCounted[n.File] {
+			isCounted[n.File] = true
+			e.Lines = countLines(c.Project, n.File)
 		}
 		if theirs[n] != nil {
 			e.Title += " · etcd: " + strings.Join(theirs[n], ", ")

@@ -36,6 +36,18 @@ func TestTheSearchIndexHasEveryKindOfEntry(t *testing.T) {
 	}
 }
 
+func TestPlainTextKeepsCodeAsItIs(t *testing.T) {
+	for markdown, want := range map[string]string{
+		"tocommit(9) is out of range [lastIndex(3)]":           "tocommit(9) is out of range [lastIndex(3)]",
+		"`ents[0]`, `*p`, `a || b`, `<id>` and `fns[i](x)`":    "ents[0], *p, a || b, <id> and fns[i](x)",
+		"2 * n, a &lt; b && \"c\"":                             `2 * n, a < b && "c"`,
+		"**A** [`b[0]`](https://example.com \"f(x)\")<!--c-->": "A b[0]",
+		"| a | b |\n|---|---|\n| `c \\| d` | e |":              "a b c | d e",
+	} {
+		assert.Equal(t, want, plain(markdown))
+	}
+}
+
 // If a walk is renamed, its keywords must not silently drop out of the search.
 func TestAllKeywordsAreInTheSearchIndex(t *testing.T) {
 	var index []entry

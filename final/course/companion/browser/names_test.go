@@ -1,12 +1,17 @@
 package browser
 
 import (
+	"bytes"
 	"fmt"
+	"io/fs"
+	"net/http"
 	"testing"
 
+	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 // clickName clicks the first occurrence of a name on the line of code that matches a selector.
@@ -81,6 +86,12 @@ func TestANameOpensWithTheKeyboard(t *testing.T) {
 
 	b.press(kb.Enter)
 	b.waitFor(`location.pathname.endsWith("/raft/node.go") && $(":target").textContent.includes("Advance")`)
+
+	// Closing the panel returns the focus to the code.
+	b.waitFor(`$("#lookup").checkVisibility()`)
+	eval[any](b, `$("#lookup button").focus()`)
+	b.press(kb.Enter)
+	assert.True(t, eval[bool](b, `document.activeElement.matches(".lines")`))
 }
 
 // The name of one of etcd's functions must find that function first, ahead of the walks that mention it.
@@ -98,4 +109,41 @@ func TestSearchFindsEtcdsFunctionFirst(t *testing.T) {
 	b.waitFor(`$("#finder li")?.textContent.startsWith("applierV3backend.applyTxn")`)
 	b.press(kb.Enter)
 	b.waitFor(`location.pathname.endsWith("v3.3.8/etcdserver/apply.go") && $("#L502:target")`)
+}
+
+// Several files have the same name, and the search must offer a line only in those that have it.
+func TestTheSearchOffersOnlyLinesThatExist(t *testing.T) {
+	const ours = "ch05-wal-snap/wal/wal.go"
+	text, err := fs.ReadFile(project, ours)
+	require.NoError(t, err)
+	last := bytes.Count(text, []byte("\n"))
+
+	var b *tab
+	search := func(query string) []string {
+		eval[any](b, `$("#finder input").select()`)
+		command(b, input.InsertText, input.InsertTextParams{Text: query})
+		return eval[[]string](b, `$$("#finder li a").map(a => a.firstChild.data.trim() + " " + a.hash)`)
+	}
+	open := func(handler http.Handler) {
+		b = newTab(t, handler)
+		b.open("/en/contents")
+		b.press("/raft/raft.go")
+		b.waitFor(`$("#finder a[href$='v3.3.8/raft/raft.go']") && $("#finder [role=status]:empty")`)
+	}
+
+	open(pages)
+	assert.Contains(t, search(fmt.Sprint(ours, ":", last)), fmt.Sprintf("%s:%d #L%[2]d", ours, last))
+	assert.Contains(t, search(fmt.Sprint(ours, ":", last+1)), ours+" ")
+	assert.Contains(t, search("raft.go:0"), "raft/raft.go ")
+
+	// Without the source, the length of a file is unknown. The result promises no line, but its link tries it.
+	assert.Subset(t, search("raft.go:911"), []string{"raft/raft.go:911 #L911", "etcdserver/raft.go #L911"})
+
+	open(pagesWithEtcd(t))
+	b.press(":911")
+	b.waitFor(`$("#finder a").textContent.includes("stepLeader")`) // The declarations have arrived.
+	assert.Subset(t, search("raft.go:911"), []string{"raft/raft.go:911 stepLeader #L911", "etcdserver/raft.go "})
+	assert.Equal(t, "etcdserver/raft.go:607 createConfigChangeEnts #L607", search("etcdserver/raft.go:607")[0])
+	assert.Equal(t, "etcdserver/raft.go ", search("etcdserver/raft.go:608")[0])
+	assert.Equal(t, "raft/raft.go ", search("raft/raft.go:0")[0])
 }

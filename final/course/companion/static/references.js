@@ -26,8 +26,8 @@ export function findSections(entries, query) {
   return within(number).length > 0 ? within(number) : within(parent);
 }
 
-// findFiles returns an entry for each file that the query may mean. The entry leads to the line, and
-// names the declaration that contains it.
+// findFiles returns an entry for each file that the query may mean. If the file has the line, the
+// entry leads to it, and names the declaration that contains it.
 export function findFiles(entries, query) {
   const [path, name, line] = query.match(fileAndLine) ?? [];
   if (!path) return [];
@@ -35,15 +35,19 @@ export function findFiles(entries, query) {
   const inFiles = entries.filter(({ file }) => `/${file}`.endsWith(`/${name.toLowerCase()}`));
   const files = [...Map.groupBy(inFiles, entry => entry.file)].map(([file, group]) => {
     const { source = [], note = [] } = Object.groupBy(group, entry => entry.kind);
-    const { url, where } = source[0] ?? group[0];
+    const { url, where, lines } = source[0] ?? group[0];
     const declared = source.filter(entry => entry.line).sort((a, b) => a.line - b.line);
-    const next = declared.findIndex(entry => entry.line > line);
+    const symbol = declared.findLast(entry => entry.line <= line)?.title ?? "";
+
+    // Without etcd's source, only the notes tell how long a file is, so the link tries any line.
+    const hasLine = line > 0 && (line <= lines || note.some(entry => line <= entry.line));
+    const hash = hasLine || (line > 0 && !lines) ? `#L${line}` : "";
     return {
-      title: line ? `${file}:${line} ${declared[next - 1]?.title ?? ""}` : file,
+      title: hasLine ? `${file}:${line} ${symbol}` : file,
       where,
-      url: url.replace(/#L\d+$|(?<=\.go)$/, line ? `#L${line}` : ""),
-      // The folders in the query decide. Without them, the file with more notes is more likely.
-      score: 1000 * countShared(file, wordsOf(path)) + note.length,
+      url: url.replace(/#L\d+$|(?<=\.go|\.proto)$/, hash),
+      // The folders in the query decide, then the line, and then the number of notes.
+      score: 1000 * countShared(file, wordsOf(path)) + 500 * Number(hasLine) + note.length,
     };
   });
   return files.sort((a, b) => b.score - a.score);
