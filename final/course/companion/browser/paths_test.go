@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/final/course/companion"
 	"insideetcd/final/course/walk"
 )
 
@@ -48,6 +49,49 @@ func TestTheSearchLeadsIntoAPath(t *testing.T) {
 
 	b.click(".diagram [href='#step4']")
 	b.waitFor(`$("#step4.here")`)
+}
+
+// waitUntilUncovered waits until all of an element is in the window, with nothing in front of it.
+func (b *tab) waitUntilUncovered(selector string) {
+	b.t.Helper()
+	b.waitFor(`(e => {
+		const {x, width, top, bottom} = e.getBoundingClientRect();
+		return [top + 1, bottom - 1].every(y => e.contains(document.elementFromPoint(x + width / 2, y)));
+	})($(%q))`, selector)
+}
+
+func TestAPathWithoutEtcdsSourceLinksToTheCodeOfEachStep(t *testing.T) {
+	b := newTab(t, pages)
+	b.resize(1280, 585)
+	b.open("/en/final/course/paths/put.md#step10")
+	assert.Contains(t, b.text("#absent"), "does not include etcd's source")
+	b.waitFor(`$("#absent a").href.endsWith("/v3.3.8/etcdserver/raft.go#L228")`)
+	b.waitUntilUncovered("#absent a")
+
+	b.press("j")
+	b.waitFor(`$("#absent a").href.includes("/v3.3.8/rafthttp/peer.go#L")`)
+	b.waitUntilUncovered("#absent a")
+	assert.Empty(t, b.findings())
+}
+
+// A reader who opens a path at a later step never sees its introduction, but must learn that the download has failed.
+func TestALaterStepOfAPathOffersToRetryTheDownload(t *testing.T) {
+	t.Setenv("GOPROXY", "off")
+	t.Setenv("GOMODCACHE", t.TempDir())
+	b := newTab(t, companion.New(companion.Options{Project: project, ShowEtcd: true}))
+	b.resize(1280, 585)
+	for _, path := range []string{"/en/final/course/paths/put.md", "/zh-CN/final/course/paths/put.zh-CN.md"} {
+		b.open(path + "#step10")
+		b.waitFor(`$("#download[data-failed]") && $("#step10.here")`)
+		b.waitUntilUncovered("#download .fault")
+		b.waitUntilUncovered("#retry")
+	}
+
+	// In a single column, the step leads to the explanation.
+	b.resize(360, 640)
+	b.open("/en/final/course/paths/put.md#step10")
+	b.click("#step10 [href='#download']")
+	b.waitUntilUncovered("#download .fault")
 }
 
 // checkPhases checks that the diagram names the phases of p, and that no labels overlap. Each name must be within its

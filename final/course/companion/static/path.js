@@ -143,6 +143,11 @@ function diagram(availableWidth) {
 // Next to the text, the code has a column of its own, and the lines around a step need not be folded.
 for (const unfold of $$(".unfold input")) unfold.checked = innerWidth >= 1100;
 
+$("main").addEventListener("section", () => {
+  const link = $(".here h2 ~ .quiet a");
+  if (link) $("#absent a")?.replaceWith(link.cloneNode(true));
+});
+
 const draw = () => render(html`<${Sized}>${diagram}<//>`, $("#pane"));
 $("main").style.setProperty("--diagram", height + "px");
 $("main").addEventListener("section", draw);
