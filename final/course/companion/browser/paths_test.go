@@ -72,6 +72,11 @@ func TestAPathWithoutEtcdsSourceLinksToTheCodeOfEachStep(t *testing.T) {
 	b.waitFor(`$("#absent a").href.includes("/v3.3.8/rafthttp/peer.go#L")`)
 	b.waitUntilUncovered("#absent a")
 	assert.Empty(t, b.findings())
+
+	// The link keeps the focus while the text scrolls.
+	eval[any](b, `$("#absent a").focus(), $("#step20").scrollIntoView()`)
+	b.waitFor(`!$("#step11.here")`)
+	assert.True(t, eval[bool](b, `document.activeElement === $("#absent a")`))
 }
 
 // A reader who opens a path at a later step never sees its introduction, but must learn that the download has failed.

@@ -144,8 +144,8 @@ function diagram(availableWidth) {
 for (const unfold of $$(".unfold input")) unfold.checked = innerWidth >= 1100;
 
 $("main").addEventListener("section", () => {
-  const link = $(".here h2 ~ .quiet a");
-  if (link) $("#absent a")?.replaceWith(link.cloneNode(true));
+  const { href, text } = $(".here h2 ~ .quiet a") ?? {};
+  if (href) Object.assign($("#absent a") ?? {}, { href, text });
 });
 
 const draw = () => render(html`<${Sized}>${diagram}<//>`, $("#pane"));
