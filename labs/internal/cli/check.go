@@ -252,7 +252,7 @@ func (p *program) check(ctx context.Context, l lab.Lab, only string) error {
 	return nil
 }
 
-// caughtMutants is the key in [lab.State.Checked] for the version of the student's own test that has caught all mutants.
+// caughtMutants is the key in [lab.State.Checked] for the own test that has caught all mutants.
 const caughtMutants = "mutants"
 
 // checkMutants runs the student's own test on each mutant, and prints the points that it earns.
