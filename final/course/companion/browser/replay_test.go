@@ -2,11 +2,13 @@ package browser
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch02-raft/sim/record"
 	"insideetcd/final/course/companion"
 	"insideetcd/final/course/walk"
@@ -66,5 +68,24 @@ func TestASavedVoteStaysOnDisk(t *testing.T) {
 		replay.Steps[vote].Nodes[0].Writing = isWritingVote
 		b := openReplay(t, replay)
 		assert.Contains(t, eval[string](b, `$("[data-tag=S1]").getAttribute("class")`), state)
+	}
+}
+
+// In a replay of the track, the broken rule and the details of the failure can each take several lines.
+func TestAReplayShowsAllOfItsFailure(t *testing.T) {
+	replay := readReplay(t)
+	replay.Start = slices.IndexFunc(replay.Steps, func(s record.Step) bool { return s.Broken != 0 })
+	failure := &replay.Steps[replay.Start]
+	failure.Sentence, failure.Story = record.Text(len(replay.Texts)), record.Text(len(replay.Texts)+1)
+	replay.Texts = append(replay.Texts,
+		lang.Text{EN: strings.Repeat("Your program must not get stuck. ", 4)},
+		lang.Text{EN: strings.Repeat("S1 follower, term 1, leader 3, commit 0, log 1/t1; ", 5)})
+
+	b := openReplay(t, replay)
+	for _, s := range []screen{laptop, lowLaptop, small} {
+		b.use(s)
+		b.waitFor(`innerWidth === %d && $(".words > p").textContent.startsWith("S1 follower")`, s.width)
+		hidden := eval[int](b, `Math.max(...$$(".words, .words > p").map(e => e.scrollHeight - e.clientHeight))`)
+		assert.Zero(t, hidden, "pixels of hidden text at a width of %d", s.width)
 	}
 }
