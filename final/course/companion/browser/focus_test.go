@@ -224,7 +224,10 @@ func TestTheFocusIsAlwaysVisible(t *testing.T) {
 		for _, l := range languages {
 			for _, s := range screens {
 				t.Run(fmt.Sprintf("%s/%s/%d", page.name, l, s.width), func(t *testing.T) {
-					t.Parallel() // A sweep mostly waits for frames.
+					// A sweep mostly waits for frames. The cluster, however, traces one request at a time.
+					if page.handler != cluster {
+						t.Parallel()
+					}
 					b := newTab(t, page.handler)
 					b.use(s)
 					b.open(page.path)
