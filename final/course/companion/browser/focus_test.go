@@ -153,6 +153,9 @@ func useTheLivePage(b *tab) {
 	// The command line is the first thing to try, so a laptop shows it without scrolling.
 	if eval[bool](b, `innerWidth >= 1100`) {
 		assert.True(b.t, b.isUncovered(".console input"), "the command line is visible")
+		b.click("[role=log] > button")
+		b.waitFor(`$(".console input:focus")`)
+		assert.True(b.t, b.isUncovered("h1"), "choosing an example does not scroll the page")
 	}
 	b.sweep()
 
