@@ -18,7 +18,6 @@ import (
 	"insideetcd/labs/internal/explain"
 	"insideetcd/labs/internal/grade"
 	"insideetcd/labs/internal/lab"
-	"insideetcd/labs/internal/report"
 	"insideetcd/labs/internal/runner"
 	"insideetcd/labs/internal/texts"
 )
@@ -250,29 +249,6 @@ func (p *program) check(ctx context.Context, l lab.Lab, only string) error {
 		p.say(texts.CheckedAll)
 	}
 	return nil
-}
-
-// caughtMutants is the key in [lab.State.Checked] for the own test that has caught all mutants.
-const caughtMutants = "mutants"
-
-// checkMutants runs the student's own test on each mutant, and prints the points that it earns.
-func (p *program) checkMutants(ctx context.Context, l lab.Lab, state lab.State) error {
-	p.say(texts.TryingMutants)
-	tested := p.fingerprintFor(l, state, l.Mutants.Test)
-	grader := grade.Grader{Root: state.Clone, Lab: l, In: p.in}
-	r, err := grader.Mutants(ctx, os.DirFS(p.root))
-	if err != nil {
-		return err
-	}
-
-	delete(state.Checked, caughtMutants)
-	if r.Points() == r.Max() {
-		state.SetChecked(caughtMutants, tested)
-	}
-	if err := state.Write(p.root); err != nil {
-		return err
-	}
-	return report.Text(p.out, r, p.in)
 }
 
 // runSteps runs the tests of the lab's steps in order, up to the first one that does not pass. It also returns
