@@ -1737,6 +1737,9 @@ func (m *RequestOp_RequestRange) MarshalToVT(dAtA []byte) (int, error) {
 }
 
 func (m *RequestOp_RequestRange) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+	if m == nil {
+		return 0, nil
+	}
 	i := len(dAtA)
 	if m.RequestRange != nil {
 		size, err := m.RequestRange.MarshalToSizedBufferVT(dAtA[:i])
@@ -1760,6 +1763,9 @@ func (m *RequestOp_RequestPut) MarshalToVT(dAtA []byte) (int, error) {
 }
 
 func (m *RequestOp_RequestPut) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+	if m == nil {
+		return 0, nil
+	}
 	i := len(dAtA)
 	if m.RequestPut != nil {
 		size, err := m.RequestPut.MarshalToSizedBufferVT(dAtA[:i])
@@ -1783,6 +1789,9 @@ func (m *RequestOp_RequestDeleteRange) MarshalToVT(dAtA []byte) (int, error) {
 }
 
 func (m *RequestOp_RequestDeleteRange) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+	if m == nil {
+		return 0, nil
+	}
 	i := len(dAtA)
 	if m.RequestDeleteRange != nil {
 		size, err := m.RequestDeleteRange.MarshalToSizedBufferVT(dAtA[:i])
@@ -1806,6 +1815,9 @@ func (m *RequestOp_RequestTxn) MarshalToVT(dAtA []byte) (int, error) {
 }
 
 func (m *RequestOp_RequestTxn) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+	if m == nil {
+		return 0, nil
+	}
 	i := len(dAtA)
 	if m.RequestTxn != nil {
 		size, err := m.RequestTxn.MarshalToSizedBufferVT(dAtA[:i])
@@ -1871,6 +1883,9 @@ func (m *ResponseOp_ResponseRange) MarshalToVT(dAtA []byte) (int, error) {
 }
 
 func (m *ResponseOp_ResponseRange) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+	if m == nil {
+		return 0, nil
+	}
 	i := len(dAtA)
 	if m.ResponseRange != nil {
 		size, err := m.ResponseRange.MarshalToSizedBufferVT(dAtA[:i])
@@ -1894,6 +1909,9 @@ func (m *ResponseOp_ResponsePut) MarshalToVT(dAtA []byte) (int, error) {
 }
 
 func (m *ResponseOp_ResponsePut) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+	if m == nil {
+		return 0, nil
+	}
 	i := len(dAtA)
 	if m.ResponsePut != nil {
 		size, err := m.ResponsePut.MarshalToSizedBufferVT(dAtA[:i])
@@ -1917,6 +1935,9 @@ func (m *ResponseOp_ResponseDeleteRange) MarshalToVT(dAtA []byte) (int, error) {
 }
 
 func (m *ResponseOp_ResponseDeleteRange) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+	if m == nil {
+		return 0, nil
+	}
 	i := len(dAtA)
 	if m.ResponseDeleteRange != nil {
 		size, err := m.ResponseDeleteRange.MarshalToSizedBufferVT(dAtA[:i])
@@ -1940,6 +1961,9 @@ func (m *ResponseOp_ResponseTxn) MarshalToVT(dAtA []byte) (int, error) {
 }
 
 func (m *ResponseOp_ResponseTxn) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+	if m == nil {
+		return 0, nil
+	}
 	i := len(dAtA)
 	if m.ResponseTxn != nil {
 		size, err := m.ResponseTxn.MarshalToSizedBufferVT(dAtA[:i])
@@ -2031,6 +2055,9 @@ func (m *Compare_Version) MarshalToVT(dAtA []byte) (int, error) {
 }
 
 func (m *Compare_Version) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+	if m == nil {
+		return 0, nil
+	}
 	i := len(dAtA)
 	i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Version))
 	i--
@@ -2043,6 +2070,9 @@ func (m *Compare_CreateRevision) MarshalToVT(dAtA []byte) (int, error) {
 }
 
 func (m *Compare_CreateRevision) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+	if m == nil {
+		return 0, nil
+	}
 	i := len(dAtA)
 	i = protohelpers.EncodeVarint(dAtA, i, uint64(m.CreateRevision))
 	i--
@@ -2055,6 +2085,9 @@ func (m *Compare_ModRevision) MarshalToVT(dAtA []byte) (int, error) {
 }
 
 func (m *Compare_ModRevision) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+	if m == nil {
+		return 0, nil
+	}
 	i := len(dAtA)
 	i = protohelpers.EncodeVarint(dAtA, i, uint64(m.ModRevision))
 	i--
@@ -2067,6 +2100,9 @@ func (m *Compare_Value) MarshalToVT(dAtA []byte) (int, error) {
 }
 
 func (m *Compare_Value) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+	if m == nil {
+		return 0, nil
+	}
 	i := len(dAtA)
 	i -= len(m.Value)
 	copy(dAtA[i:], m.Value)
@@ -2081,6 +2117,9 @@ func (m *Compare_Lease) MarshalToVT(dAtA []byte) (int, error) {
 }
 
 func (m *Compare_Lease) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+	if m == nil {
+		return 0, nil
+	}
 	i := len(dAtA)
 	i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Lease))
 	i--
@@ -2861,6 +2900,9 @@ func (m *RequestOp_RequestRange) MarshalToVTStrict(dAtA []byte) (int, error) {
 }
 
 func (m *RequestOp_RequestRange) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) {
+	if m == nil {
+		return 0, nil
+	}
 	i := len(dAtA)
 	if m.RequestRange != nil {
 		size, err := m.RequestRange.MarshalToSizedBufferVTStrict(dAtA[:i])
@@ -2884,6 +2926,9 @@ func (m *RequestOp_RequestPut) MarshalToVTStrict(dAtA []byte) (int, error) {
 }
 
 func (m *RequestOp_RequestPut) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) {
+	if m == nil {
+		return 0, nil
+	}
 	i := len(dAtA)
 	if m.RequestPut != nil {
 		size, err := m.RequestPut.MarshalToSizedBufferVTStrict(dAtA[:i])
@@ -2907,6 +2952,9 @@ func (m *RequestOp_RequestDeleteRange) MarshalToVTStrict(dAtA []byte) (int, erro
 }
 
 func (m *RequestOp_RequestDeleteRange) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) {
+	if m == nil {
+		return 0, nil
+	}
 	i := len(dAtA)
 	if m.RequestDeleteRange != nil {
 		size, err := m.RequestDeleteRange.MarshalToSizedBufferVTStrict(dAtA[:i])
@@ -2930,6 +2978,9 @@ func (m *RequestOp_RequestTxn) MarshalToVTStrict(dAtA []byte) (int, error) {
 }
 
 func (m *RequestOp_RequestTxn) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) {
+	if m == nil {
+		return 0, nil
+	}
 	i := len(dAtA)
 	if m.RequestTxn != nil {
 		size, err := m.RequestTxn.MarshalToSizedBufferVTStrict(dAtA[:i])
@@ -3014,6 +3065,9 @@ func (m *ResponseOp_ResponseRange) MarshalToVTStrict(dAtA []byte) (int, error) {
 }
 
 func (m *ResponseOp_ResponseRange) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) {
+	if m == nil {
+		return 0, nil
+	}
 	i := len(dAtA)
 	if m.ResponseRange != nil {
 		size, err := m.ResponseRange.MarshalToSizedBufferVTStrict(dAtA[:i])
@@ -3037,6 +3091,9 @@ func (m *ResponseOp_ResponsePut) MarshalToVTStrict(dAtA []byte) (int, error) {
 }
 
 func (m *ResponseOp_ResponsePut) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) {
+	if m == nil {
+		return 0, nil
+	}
 	i := len(dAtA)
 	if m.ResponsePut != nil {
 		size, err := m.ResponsePut.MarshalToSizedBufferVTStrict(dAtA[:i])
@@ -3060,6 +3117,9 @@ func (m *ResponseOp_ResponseDeleteRange) MarshalToVTStrict(dAtA []byte) (int, er
 }
 
 func (m *ResponseOp_ResponseDeleteRange) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) {
+	if m == nil {
+		return 0, nil
+	}
 	i := len(dAtA)
 	if m.ResponseDeleteRange != nil {
 		size, err := m.ResponseDeleteRange.MarshalToSizedBufferVTStrict(dAtA[:i])
@@ -3083,6 +3143,9 @@ func (m *ResponseOp_ResponseTxn) MarshalToVTStrict(dAtA []byte) (int, error) {
 }
 
 func (m *ResponseOp_ResponseTxn) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) {
+	if m == nil {
+		return 0, nil
+	}
 	i := len(dAtA)
 	if m.ResponseTxn != nil {
 		size, err := m.ResponseTxn.MarshalToSizedBufferVTStrict(dAtA[:i])
@@ -3200,6 +3263,9 @@ func (m *Compare_Version) MarshalToVTStrict(dAtA []byte) (int, error) {
 }
 
 func (m *Compare_Version) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) {
+	if m == nil {
+		return 0, nil
+	}
 	i := len(dAtA)
 	i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Version))
 	i--
@@ -3212,6 +3278,9 @@ func (m *Compare_CreateRevision) MarshalToVTStrict(dAtA []byte) (int, error) {
 }
 
 func (m *Compare_CreateRevision) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) {
+	if m == nil {
+		return 0, nil
+	}
 	i := len(dAtA)
 	i = protohelpers.EncodeVarint(dAtA, i, uint64(m.CreateRevision))
 	i--
@@ -3224,6 +3293,9 @@ func (m *Compare_ModRevision) MarshalToVTStrict(dAtA []byte) (int, error) {
 }
 
 func (m *Compare_ModRevision) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) {
+	if m == nil {
+		return 0, nil
+	}
 	i := len(dAtA)
 	i = protohelpers.EncodeVarint(dAtA, i, uint64(m.ModRevision))
 	i--
@@ -3236,6 +3308,9 @@ func (m *Compare_Value) MarshalToVTStrict(dAtA []byte) (int, error) {
 }
 
 func (m *Compare_Value) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) {
+	if m == nil {
+		return 0, nil
+	}
 	i := len(dAtA)
 	i -= len(m.Value)
 	copy(dAtA[i:], m.Value)
@@ -3250,6 +3325,9 @@ func (m *Compare_Lease) MarshalToVTStrict(dAtA []byte) (int, error) {
 }
 
 func (m *Compare_Lease) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) {
+	if m == nil {
+		return 0, nil
+	}
 	i := len(dAtA)
 	i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Lease))
 	i--

@@ -452,6 +452,9 @@ func (m *WatchRequest_CreateRequest) MarshalToVT(dAtA []byte) (int, error) {
 }
 
 func (m *WatchRequest_CreateRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+	if m == nil {
+		return 0, nil
+	}
 	i := len(dAtA)
 	if m.CreateRequest != nil {
 		size, err := m.CreateRequest.MarshalToSizedBufferVT(dAtA[:i])
@@ -475,6 +478,9 @@ func (m *WatchRequest_CancelRequest) MarshalToVT(dAtA []byte) (int, error) {
 }
 
 func (m *WatchRequest_CancelRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+	if m == nil {
+		return 0, nil
+	}
 	i := len(dAtA)
 	if m.CancelRequest != nil {
 		size, err := m.CancelRequest.MarshalToSizedBufferVT(dAtA[:i])
@@ -498,6 +504,9 @@ func (m *WatchRequest_ProgressRequest) MarshalToVT(dAtA []byte) (int, error) {
 }
 
 func (m *WatchRequest_ProgressRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+	if m == nil {
+		return 0, nil
+	}
 	i := len(dAtA)
 	if m.ProgressRequest != nil {
 		size, err := m.ProgressRequest.MarshalToSizedBufferVT(dAtA[:i])
@@ -571,23 +580,9 @@ func (m *WatchCreateRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		dAtA[i] = 0x30
 	}
 	if len(m.Filters) > 0 {
-		var pksize2 int
-		for _, num := range m.Filters {
-			pksize2 += protohelpers.SizeOfVarint(uint64(num))
-		}
-		i -= pksize2
-		j1 := i
-		for _, num1 := range m.Filters {
-			num := uint64(num1)
-			for num >= 1<<7 {
-				dAtA[j1] = uint8(uint64(num)&0x7f | 0x80)
-				num >>= 7
-				j1++
-			}
-			dAtA[j1] = uint8(num)
-			j1++
-		}
-		i = protohelpers.EncodeVarint(dAtA, i, uint64(pksize2))
+		end := i
+		i = protohelpers.EncodePackedVarints(dAtA, i, m.Filters)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(end-i))
 		i--
 		dAtA[i] = 0x2a
 	}
@@ -856,6 +851,9 @@ func (m *WatchRequest_CreateRequest) MarshalToVTStrict(dAtA []byte) (int, error)
 }
 
 func (m *WatchRequest_CreateRequest) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) {
+	if m == nil {
+		return 0, nil
+	}
 	i := len(dAtA)
 	if m.CreateRequest != nil {
 		size, err := m.CreateRequest.MarshalToSizedBufferVTStrict(dAtA[:i])
@@ -879,6 +877,9 @@ func (m *WatchRequest_CancelRequest) MarshalToVTStrict(dAtA []byte) (int, error)
 }
 
 func (m *WatchRequest_CancelRequest) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) {
+	if m == nil {
+		return 0, nil
+	}
 	i := len(dAtA)
 	if m.CancelRequest != nil {
 		size, err := m.CancelRequest.MarshalToSizedBufferVTStrict(dAtA[:i])
@@ -902,6 +903,9 @@ func (m *WatchRequest_ProgressRequest) MarshalToVTStrict(dAtA []byte) (int, erro
 }
 
 func (m *WatchRequest_ProgressRequest) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) {
+	if m == nil {
+		return 0, nil
+	}
 	i := len(dAtA)
 	if m.ProgressRequest != nil {
 		size, err := m.ProgressRequest.MarshalToSizedBufferVTStrict(dAtA[:i])
@@ -975,23 +979,9 @@ func (m *WatchCreateRequest) MarshalToSizedBufferVTStrict(dAtA []byte) (int, err
 		dAtA[i] = 0x30
 	}
 	if len(m.Filters) > 0 {
-		var pksize2 int
-		for _, num := range m.Filters {
-			pksize2 += protohelpers.SizeOfVarint(uint64(num))
-		}
-		i -= pksize2
-		j1 := i
-		for _, num1 := range m.Filters {
-			num := uint64(num1)
-			for num >= 1<<7 {
-				dAtA[j1] = uint8(uint64(num)&0x7f | 0x80)
-				num >>= 7
-				j1++
-			}
-			dAtA[j1] = uint8(num)
-			j1++
-		}
-		i = protohelpers.EncodeVarint(dAtA, i, uint64(pksize2))
+		end := i
+		i = protohelpers.EncodePackedVarints(dAtA, i, m.Filters)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(end-i))
 		i--
 		dAtA[i] = 0x2a
 	}
