@@ -134,13 +134,6 @@ spec:
           automountServiceAccountToken: false
           securityContext: {runAsNonRoot: true, runAsUser: 65532, fsGroup: 65532, seccompProfile: {type: RuntimeDefault}}
           initContainers:
-            # A save that is killed leaves its temporary file behind. This step comes first, because no save
-            # could succeed once such files had filled the volume.
-            - name: clean
-              image: docker.io/library/busybox:1.37
-              command: [find, /backups, -maxdepth, "1", -name, "new.db*.part", -mmin, "+1440", -exec, rm, -f, "{}", +]
-              securityContext: {readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
-              volumeMounts: [{name: backups, mountPath: /backups}]
             - name: save
               image: insideetcd
               command: [etcdctl, snapshot, save, /backups/new.db]

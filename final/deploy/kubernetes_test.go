@@ -81,13 +81,13 @@ func (o *operator) deadVolume() {
 }
 
 // backUp creates 20 old backups, numbered 10 to 29, and then runs the backup job. The job keeps the newest 14,
-// which are its own and those numbered 17 to 29. Of two temporary files, it deletes the one that is older than a day.
+// which are its own and those numbered 17 to 29. Of two temporary files, it deletes the one that is older than an hour.
 func (o *operator) backUp() {
 	backups := o.claims["backups"]
 	require.NoError(o.t, os.Mkdir(backups, 0o755))
 	o.sh("for day in {10..29}; do touch -t 200101${day}0300 " + backups + "/backup-$day.db; done")
 	stale, recent := backups+"/new.db.00000001.part", backups+"/new.db.00000002.part"
-	o.sh("touch -d '25 hours ago' " + stale + "; touch -d '23 hours ago' " + recent)
+	o.sh("touch -d '2 hours ago' " + stale + "; touch -d '30 minutes ago' " + recent)
 	o.ctl("put shop/a 1")
 	o.ctl("put shop/b 2")
 	o.sh("kubectl -n etcd create job nightly --from=cronjob/backup")

@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/signal"
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/spf13/pflag"
@@ -178,4 +180,14 @@ func flagError(err error) error {
 		name = "-" + flag.Shorthand + ", " + name
 	}
 	return fmt.Errorf("invalid argument %q for %q flag: %w", value, name, reason)
+}
+
+// stopSignals returns the signals that ask a program to exit. Under nohup it leaves out SIGHUP, because catching that
+// signal would undo nohup, both for etcdctl and for the programs that it starts.
+func stopSignals() []os.Signal {
+	signals := []os.Signal{os.Interrupt, syscall.SIGTERM}
+	if !signal.Ignored(syscall.SIGHUP) {
+		signals = append(signals, syscall.SIGHUP)
+	}
+	return signals
 }

@@ -26,7 +26,11 @@ func (c *ctl) lockCommand() *cobra.Command {
 		Long: `If you name a program, it runs with ETCD_LOCK_KEY and ETCD_LOCK_REV in its environment, and the
 lock is released when it exits. If the program fails, etcdctl exits with the same status.
 Each holder gets a higher ETCD_LOCK_REV than the one before. If the program sends this number along
-with its writes, the storage can reject writes from earlier holders.`,
+with its writes, the storage can reject writes from earlier holders.
+
+While the program runs, etcdctl ignores SIGINT, SIGTERM and SIGHUP, and does not pass them on. To end
+the work early, stop the program itself. If you kill or suspend etcdctl instead, the lock expires while
+the program may still be running, and only ETCD_LOCK_REV can then keep its writes out.`,
 		RunE: func(_ *cobra.Command, args []string) error {
 			if len(args) == 0 {
 				return badArgs("lock takes a lock name argument and an optional command to execute")
@@ -52,7 +56,7 @@ func (c *ctl) inSession(ttl int, hold func(context.Context, *concurrency.Session
 
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	context.AfterFunc(ctx, stop) // let a second signal kill the program immediately
+	context.AfterFunc(ctx, stop) // let a second signal kill etcdctl, except during runLocked
 
 	s, err := c.newSession(ctx, client, ttl)
 	if err != nil {
@@ -113,6 +117,13 @@ func (c *ctl) printWaitingHint(name string) *time.Timer {
 // runLocked runs command with the lock's key and revision in its environment. It does not stop the
 // command if the lock is lost. If the command fails, the error carries its exit code.
 func runLocked(m *concurrency.Mutex, command []string) error {
+	// If etcdctl exited before the command, the lease would expire, and the next holder would run at the same time.
+	// That could also happen through SIGPIPE, when the client logs a warning. The signals are caught and dropped,
+	// because the command would inherit the effect of signal.Ignore.
+	dropped := make(chan os.Signal, 1)
+	signal.Notify(dropped, append(stopSignals(), syscall.SIGPIPE)...)
+	defer signal.Stop(dropped)
+
 	cmd := exec.Command(command[0], command[1:]...)
 	cmd.Env = append(os.Environ(), "ETCD_LOCK_KEY="+m.Key(), fmt.Sprintf("ETCD_LOCK_REV=%d", m.Header().Revision))
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr

@@ -2,10 +2,12 @@ package main
 
 import (
 	"flag"
+	"fmt"
 	"os"
 	"os/signal"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -24,6 +26,7 @@ func TestMain(m *testing.M) {
 	case "exit-with-42":
 		os.Exit(42)
 	case "wait-for-file":
+		fmt.Println("ignores hangups:", signal.Ignored(syscall.SIGHUP))
 		for _, err := os.Stat(flag.Arg(1)); err != nil; _, err = os.Stat(flag.Arg(1)) {
 			time.Sleep(10 * time.Millisecond)
 		}

@@ -3,9 +3,11 @@ package main
 import (
 	"bytes"
 	"crypto/sha256"
+	"io/fs"
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
@@ -99,4 +101,33 @@ func TestOverlappingSavesBothSucceed(t *testing.T) {
 		s.requireSaved(t)
 	}
 	requireNoParts(t)
+}
+
+// A save removes what killed saves to the same path have left behind, and nothing else.
+func TestASaveRemovesItsOldTemporaryFiles(t *testing.T) {
+	dir := t.TempDir()
+	age := func(name string, d time.Duration) {
+		require.NoError(t, os.Chtimes(filepath.Join(dir, name), time.Time{}, time.Now().Add(-d)))
+	}
+	stale := []string{"[s].db.0badcafe.part", "[s].db.00000001.part"}
+	kept := []string{
+		"[s].db.part", "[s].db.gz.part", "[s].db.download.part", "[s].db.0badcafe.part.gz", "[s].db.1.0badcafe.part",
+		"s.db.0badcafe.part", "a[s].db.0badcafe.part", ".0badcafe.part",
+	}
+	const running, folder = "[s].db.00000002.part", "[s].db.00000003.part"
+	for _, name := range slices.Concat(stale, kept, []string{running}) {
+		require.NoError(t, os.WriteFile(filepath.Join(dir, name), nil, 0o600))
+		age(name, 61*time.Minute)
+	}
+	age(running, 30*time.Minute)
+	require.NoError(t, os.Mkdir(filepath.Join(dir, folder), 0o755))
+	age(folder, 61*time.Minute)
+
+	s := servePaused(t, 1)
+	close(s.resume)
+	prints(t, exitSuccess, "--endpoints", s.endpoint, "snapshot", "save", filepath.Join(dir, "[s].db"))
+
+	left, err := fs.Glob(os.DirFS(dir), "*")
+	require.NoError(t, err)
+	require.ElementsMatch(t, append(kept, running, folder, "[s].db"), left)
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/binary"
@@ -13,8 +14,11 @@ import (
 	"math/rand/v2"
 	"os"
 	"os/signal"
+	"path/filepath"
+	"regexp"
 	"slices"
-	"syscall"
+	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 	bolt "go.etcd.io/bbolt"
@@ -73,11 +77,8 @@ func (c *ctl) snapshotSave(path string) error {
 		return fmt.Errorf("snapshot must be requested to one selected node, not multiple %v", client.Endpoints())
 	}
 
-	signals := []os.Signal{os.Interrupt, syscall.SIGTERM}
-	if !signal.Ignored(syscall.SIGHUP) { // under nohup, the save must continue after a hangup
-		signals = append(signals, syscall.SIGHUP)
-	}
-	ctx, stop := signal.NotifyContext(context.Background(), signals...)
+	removeStaleParts(path)
+	ctx, stop := signal.NotifyContext(context.Background(), stopSignals()...)
 	defer stop()
 	snapshot, err := firstResponse(ctx, c, client, client.SnapshotWithVersion)
 	if err != nil {
@@ -95,6 +96,27 @@ func (c *ctl) snapshotSave(path string) error {
 	}
 	printf("Snapshot saved at %s\n", path)
 	return nil
+}
+
+// partSuffix matches what snapshotSave appends to a path to name its temporary file.
+var partSuffix = regexp.MustCompile(`^\.[0-9a-f]{8}\.part$`)
+
+// removeStaleParts removes the temporary files that killed saves to path have left behind. It keeps those that were
+// written in the last hour, because their saves may still be running. Errors are ignored, because a backup matters
+// more than the cleanup.
+func removeStaleParts(path string) {
+	dir, name := filepath.Split(path)
+	entries, _ := os.ReadDir(cmp.Or(dir, "."))
+	for _, e := range entries {
+		suffix, ok := strings.CutPrefix(e.Name(), name)
+		if !ok || !partSuffix.MatchString(suffix) {
+			continue
+		}
+		info, err := e.Info()
+		if err == nil && info.Mode().IsRegular() && time.Since(info.ModTime()) > time.Hour {
+			_ = os.Remove(path + suffix)
+		}
+	}
 }
 
 // writeSnapshot writes a snapshot to a new file at path, verifies its hash and syncs the file. If any of
