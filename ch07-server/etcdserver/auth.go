@@ -2,11 +2,14 @@ package etcdserver
 
 import (
 	"context"
+	"errors"
+	"time"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch06-storage/interval"
 	"insideetcd/ch07-server/admission"
 	"insideetcd/ch07-server/api/limit"
+	"insideetcd/ch07-server/apply"
 	"insideetcd/ch07-server/auth"
 )
 
@@ -78,9 +81,41 @@ func (s *EtcdServer) AuthStatus(ctx context.Context, _ *pb.AuthStatusRequest) (*
 }
 
 // Authenticate checks a user's password and returns a token for that user.
+//
+// A leader drops proposals while it transfers its leadership, and a client that is waiting for a token cannot renew
+// its leases. Authenticate therefore starts again whenever there is a new leader, until a request timeout has passed.
+// Unlike other writes, a sign-in is safe to repeat, because each attempt has a new secret, and a token that nobody
+// has received does no harm.
 func (s *EtcdServer) Authenticate(ctx context.Context, r *pb.AuthenticateRequest) (*pb.AuthenticateResponse, error) {
 	checkPassword := func() ([]byte, error) { return s.checkPassword(ctx, r) }
-	return responseOf[*pb.AuthenticateResponse](s.admission.SignIn(ctx, r.Name, checkPassword, s.proposeAndWait))
+	start := time.Now()
+	for {
+		result, err := s.admission.SignIn(ctx, r.Name, checkPassword, s.proposeUntilNewLeader)
+		if !errors.Is(err, ErrLeaderChanged) || time.Since(start) >= s.Cfg.ReqTimeout() {
+			return responseOf[*pb.AuthenticateResponse](result, err)
+		}
+	}
+}
+
+// proposeUntilNewLeader is like proposeAndWait, but returns ErrLeaderChanged as soon as this member learns of a new
+// leader. The entry may still be applied after that.
+func (s *EtcdServer) proposeUntilNewLeader(ctx context.Context, id uint64, data []byte) (apply.Result, error) {
+	leaderChanged := s.r.leaderChangedNotify()
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	go func() {
+		select {
+		case <-leaderChanged:
+			cancel(ErrLeaderChanged)
+		case <-ctx.Done():
+		}
+	}()
+
+	result, err := s.proposeAndWait(ctx, id, data)
+	if errors.Is(err, ErrCanceled) && errors.Is(context.Cause(ctx), ErrLeaderChanged) {
+		return result, ErrLeaderChanged
+	}
+	return result, err
 }
 
 // checkPassword returns the stored hash of the user's password if the password in r matches it.

@@ -140,9 +140,12 @@ func (c *leaseChanges) record(entries []raftpb.Entry, applied uint64) {
 // attached keys, and the caller must have permission to read all of them (regression A4).
 func (s *EtcdServer) LeaseTimeToLive(ctx context.Context,
 	r *pb.LeaseTimeToLiveRequest) (*pb.LeaseTimeToLiveResponse, error) {
+	// A deposed leader first waits in vain for a quorum, and then forwards the request. One timeout covers both.
+	lookup, cancel := context.WithTimeout(ctx, s.Cfg.ReqTimeout())
+	defer cancel()
 	resp, err := onLeader(
-		func() (*pb.LeaseTimeToLiveResponse, error) { return s.TimeToLiveHere(ctx, r) },
-		func() (*pb.LeaseTimeToLiveResponse, error) { return s.timeToLiveAtLeader(ctx, r) })
+		func() (*pb.LeaseTimeToLiveResponse, error) { return s.TimeToLiveHere(lookup, r) },
+		func() (*pb.LeaseTimeToLiveResponse, error) { return s.timeToLiveAtLeader(lookup, r) })
 	if err != nil || !r.Keys {
 		return resp, err
 	}
@@ -180,12 +183,17 @@ func (s *EtcdServer) TimeToLiveHere(ctx context.Context,
 	}
 
 	// A new leader knows all the leases only after it has applied an entry of its own term.
-	if s.AppliedTerm() != s.Term() {
+	term := s.Term()
+	if s.AppliedTerm() != term {
 		return nil, lease.ErrNotPrimary
 	}
 
 	l := s.machine.Lessor().Lookup(lease.ID(r.ID))
 	if l == nil {
+		// A successor may have granted the lease, unless a quorum confirms that this member still leads that term.
+		if s.duties.ConfirmLeadership(ctx) != nil || s.Term() != term {
+			return nil, lease.ErrNotPrimary
+		}
 		return nil, lease.ErrLeaseNotFound
 	}
 	if l.Remaining == lease.Forever {

@@ -213,3 +213,38 @@ func TestLeaseChangesAreForgottenOnceTheyAreApplied(t *testing.T) {
 	require.Empty(t, c.last)
 	require.Empty(t, c.queue)
 }
+
+// A leader that was cut off does not know the leases that its successor has granted. It must not call them expired.
+func TestADeposedLeaderDoesNotReportALeaseAsMissing(t *testing.T) {
+	inCluster(t, 3, func(t *testing.T, c *testCluster, members []*EtcdServer) {
+		old, others := leaderOf(members)
+		grant(t, old, 6, 600)
+
+		// The transfer takes less time than the old leader needs to notice that it is alone.
+		c.cut(old)
+		transfer := raftpb.Message{Type: raftpb.MsgTimeoutNow, From: uint64(old.ID()), To: uint64(others[0].ID()), Term: old.Term()}
+		require.NoError(t, others[0].r.Step(t.Context(), transfer))
+		time.Sleep(100 * time.Millisecond)
+		grant(t, others[0], 7, 600)
+		require.Equal(t, old.ID(), old.Leader())
+		require.EqualValues(t, 600, timeToLive(t, old, 6).GrantedTTL, "a lease that exists needs no quorum")
+
+		time.AfterFunc(3*time.Second, func() { c.heal(old) })
+		require.EqualValues(t, 600, timeToLive(t, old, 7).GrantedTTL)
+	})
+}
+
+func TestWithoutAQuorumTheLookupOfALeaseTakesOneTimeout(t *testing.T) {
+	inCluster(t, 3, func(t *testing.T, c *testCluster, members []*EtcdServer) {
+		leader, _ := leaderOf(members)
+		_, err := leader.LeaseTimeToLive(t.Context(), &pb.LeaseTimeToLiveRequest{ID: 7})
+		require.ErrorIs(t, err, ErrLeaseNotFound)
+
+		c.cut(leader)
+		start := time.Now()
+		_, err = leader.LeaseTimeToLive(t.Context(), &pb.LeaseTimeToLiveRequest{ID: 7})
+		require.ErrorIs(t, err, ErrNoLeader)
+		require.Equal(t, leader.Cfg.ReqTimeout(), time.Since(start))
+		c.heal(leader)
+	})
+}
