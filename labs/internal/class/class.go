@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/labs/internal/course"
 	"insideetcd/labs/internal/journal"
 	"insideetcd/labs/internal/lab"
 	"insideetcd/labs/internal/module"
@@ -57,35 +58,29 @@ type Class struct {
 	Journal  string        // the file in which finished reports are saved
 	Progress io.Writer     // receives one line for each submission
 
-	// Replaces is the file of earlier results that the new ones will replace, if there is one. HadPoints lists
-	// the students who have points in it.
-	Replaces  string
-	HadPoints []string
+	// Earlier holds the results that the new ones will replace, if there are any.
+	Earlier course.Results
 }
 
 func (c Class) say(text lang.Text, args ...any) string {
 	return fmt.Sprintf(text.In(c.In), args...)
 }
 
-// Grade grades the submissions in dir, each of which is a directory or a zip file. It refuses to begin if a student
-// who had points has no submission. If ctx is canceled, it returns an error, and saves no result that ends after that.
+// Grade grades the submissions in dir, each of which is a directory or a zip file. It refuses to begin if that
+// would lose earlier points. If ctx is canceled, it returns an error, and saves no result that ends after that.
 func (c Class) Grade(ctx context.Context, dir string) (Table, error) {
 	table, err := c.collect(dir)
 	if err != nil {
 		return nil, err
 	}
 
-	var dropped []string
 	for _, row := range table {
 		if note := cmp.Or(row.Problem, row.doubt); note != "" {
 			fmt.Fprintf(c.Progress, "%s  %s\n", report.Printable(row.name()), note)
 		}
-		if row.File == "" && slices.Contains(c.HadPoints, row.Student) {
-			dropped = append(dropped, row.Student)
-		}
 	}
-	if dropped != nil {
-		return nil, texts.Errorf(texts.OutputHasMorePoints, c.Replaces, dir, strings.Join(dropped, " "))
+	if err := c.checkLosses(table, dir); err != nil {
+		return nil, err
 	}
 
 	if err := c.gradeAll(ctx, dir, table.graded()); err != nil {
@@ -97,7 +92,11 @@ func (c Class) Grade(ctx context.Context, dir string) (Table, error) {
 			reasons := texts.Page(strings.Join(row.notes(c.In), "\n"))
 			fmt.Fprintf(c.Progress, "\n%s  %s\n%s\n", row.Student, c.say(texts.Held), report.Printable(reasons))
 		}
+		if note := row.Report.TraceNote; note != "" {
+			fmt.Fprintf(c.Progress, "\n%s\n", report.Printable(row.name()+"\n"+texts.Page(note)))
+		}
 	}
+	c.showChanges(table)
 	return table, nil
 }
 

@@ -13,7 +13,6 @@ import (
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/labs/internal/course"
-	"insideetcd/labs/internal/lab"
 	"insideetcd/labs/internal/report"
 	"insideetcd/labs/internal/texts"
 )
@@ -167,14 +166,6 @@ func (t Table) CSV(w io.Writer, in lang.Language) error {
 		return err
 	}
 	return report.Spreadsheet(w, lines)
-}
-
-// IsTable reports whether file begins like the output of [Table.CSV], in any language.
-func IsTable(file string) bool {
-	text, _ := os.ReadFile(file)
-	return slices.ContainsFunc(lang.All, func(in lang.Language) bool {
-		return bytes.HasPrefix(lab.ToUTF8(text), []byte(strings.Join(headings(nil, in), ",")))
-	})
 }
 
 // WriteFeedback writes each student's report to the file ID.txt in dir, and creates dir if necessary. If a

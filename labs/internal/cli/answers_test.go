@@ -63,6 +63,20 @@ func TestPackWarnsOfAnAnswerThatIsNotANumber(t *testing.T) {
 	assert.Equal(t, []string{`Answer 1 in answers.json is "1024字节"`, `Answer 4 in answers.json is "three"`}, warnings)
 }
 
+func TestPackNamesTheQuestionsWithoutAnAnswer(t *testing.T) {
+	l := newLearner(t)
+	l.starts("-student ann")
+	assert.Contains(t, unwrapped(l.runs("pack")), "earn no points: 1 2 3 4 5 Run")
+
+	write(t, l.workspace, answers, []byte(`{"answers": [1, null, 3, " "]}`))
+	assert.Contains(t, unwrapped(l.runs("pack")), "earn no points: 2 4 5 Run")
+
+	for _, text := range []string{`{"answers": [1, 2, 3, 4, 5]}`, fullWidthComma} {
+		write(t, l.workspace, answers, []byte(text))
+		assert.NotContains(t, unwrapped(l.runs("pack")), "have no answer")
+	}
+}
+
 // Ann mistypes her ID, so she answers the questions about another trace. The teacher renames her file, and must
 // learn why those answers earn no points. One of them also has a unit.
 func TestTheTeacherIsToldWhyAnswersEarnNoPoints(t *testing.T) {
@@ -76,9 +90,11 @@ func TestTheTeacherIsToldWhyAnswersEarnNoPoints(t *testing.T) {
 	write(t, inbox, "ann.zip", read(t, l.workspace, "lab-2A-amn.zip"))
 	write(t, desk, "key", classKey)
 	write(t, desk, "class.csv", []byte("id\nann\n"))
+	stderr := captureStderr(t)
 	table := unwrapped(l.runs("grade -lab 2A -sandbox none", "-all", inbox,
 		"-key", filepath.Join(desk, "key"), "-class", filepath.Join(desk, "class.csv")))
 	assert.Contains(t, table, "The answers are about the trace for the ID amn, but were graded against the trace for ann")
+	assert.Regexp(t, `ann.zip The answers are about the trace for the ID amn.*decisions.csv`, unwrapped(stderr()))
 	assert.Contains(t, table, `2A.q2: Answer 2 in answers.json is "2 servers"`)
 }
 

@@ -13,6 +13,11 @@ import (
 // caughtMutants is the key in [lab.State.Checked] for the own test that has caught all mutants.
 const caughtMutants = "mutants"
 
+// hasCaughtMutants reports whether the current version of the student's own test has caught all mutants.
+func (p *program) hasCaughtMutants(l lab.Lab, state lab.State) bool {
+	return state.Checked[caughtMutants] == p.fingerprintFor(l, state, l.Mutants.Test)
+}
+
 // checkMutants runs the student's own test on each mutant, and prints the points that it earns.
 func (p *program) checkMutants(ctx context.Context, l lab.Lab, state lab.State) error {
 	p.say(texts.TryingMutants)

@@ -6,10 +6,12 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 
 	"insideetcd/labs/internal/atomicfile"
 	"insideetcd/labs/internal/course"
+	"insideetcd/labs/internal/grade"
 	"insideetcd/labs/internal/lab"
 	"insideetcd/labs/internal/module"
 	"insideetcd/labs/internal/texts"
@@ -73,12 +75,13 @@ func runPack(_ context.Context, p *program, args []string) error {
 		p.say(texts.Unfinished, p.title(t))
 	}
 	p.warnOfChanges(state, "check", p.fingerprintFor(l, state, ""))
-	if state.Checked[caughtMutants] != p.fingerprintFor(l, state, l.Mutants.Test) {
+	if !p.hasCaughtMutants(l, state) {
 		p.say(texts.OwnTestUnchecked, l.Mutants.Points)
 		p.show("  go run ./labs check -run " + l.Mutants.Test)
 	}
 	p.warnOfIgnored(l, state)
 	p.warnOfAnswers(l)
+	p.warnOfUnanswered(l)
 	p.warnOfImports(l, state)
 	return nil
 }
@@ -88,6 +91,20 @@ func (p *program) warnOfChanges(state lab.State, command, fingerprint string) {
 	if tested, ok := state.Checked[command]; ok && tested != fingerprint {
 		p.say(texts.ChangedSinceCheck)
 		p.show("  go run ./labs " + command)
+	}
+}
+
+// warnOfUnanswered lists the questions that have no answer, unless the file with the answers cannot be read at all.
+func (p *program) warnOfUnanswered(l lab.Lab) {
+	answers, refusals := grade.Grader{Lab: l}.Answers(os.DirFS(p.root))
+	var numbers []string
+	for i, answer := range answers {
+		if answer == "" && refusals[i] == "" {
+			numbers = append(numbers, strconv.Itoa(i+1))
+		}
+	}
+	if numbers != nil {
+		p.say(texts.Unanswered, strings.Join(numbers, " "), l.Folder, l.Questions.File)
 	}
 }
 

@@ -117,7 +117,10 @@ func TestNobodyPacksWithoutKnowingWhatTheirOwnTestEarns(t *testing.T) {
 	assert.Contains(t, l.runs(check), "15 of 15")
 	write(t, l.workspace, election, read(t, l.clone, election))
 	assert.False(t, packWarns())
+	l.runs("check")
+	assert.Contains(t, l.runs("next"), "Your own test catches every mutant")
 
 	write(t, l.workspace, ownTest, append(solution, "typo"...))
 	assert.True(t, packWarns(), "the test has changed")
+	assert.Contains(t, unwrapped(l.runs("next")), "Write your own test")
 }

@@ -200,7 +200,7 @@ func (p *program) stageGrader(g grading) (*track.Grader, error) {
 
 // gradeOne grades a single submission and writes the report to w.
 func (p *program) gradeOne(ctx context.Context, w io.Writer, g grading) error {
-	if wouldReplace(g.output) && class.IsTable(g.output) {
+	if wouldReplace(g.output) && course.IsResults(g.output) {
 		return texts.Errorf(texts.OutputIsForClass, g.output)
 	}
 
@@ -290,10 +290,10 @@ func (p *program) gradeClass(ctx context.Context, w io.Writer, g grading) error 
 		Progress: os.Stderr,
 	}
 	if wouldReplace(g.output) {
-		if class.IsTable(g.output) && course.IsForAnotherClass(g.output, g.class) {
-			return texts.Errorf(texts.OutputIsForAnotherClass, g.output, g.class)
+		c.Earlier, err = course.ReadResults(g.output, g.class)
+		if err != nil {
+			return err
 		}
-		c.Replaces, c.HadPoints = g.output, course.StudentsWithPoints(g.output, g.class)
 	}
 	table, err := c.Grade(ctx, g.all)
 	if err != nil {

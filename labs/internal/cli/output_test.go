@@ -169,13 +169,15 @@ func TestTheResultsDoNotDropAStudentsPoints(t *testing.T) {
 		require.Equal(t, earlier, string(read(t, "points", "2A.csv")))
 	}
 
-	for _, earlier := range []string{"student,points\nann,\ndropout,80\n", "no points"} {
+	require.NoError(t, os.RemoveAll("inbox/visitor"))
+	require.NoError(t, os.Rename("inbox/stranger.zip", "stranger.zip"))
+	for _, earlier := range []string{"student,points,tasks\nann,\ndropout,80,80\n", "no points"} {
 		write(t, "points", "2A.csv", []byte(earlier))
 		require.Contains(t, runs(gradeInbox, "points/2A.csv"), "The report is in")
 	}
 
 	write(t, "points", "2A.csv", []byte("ann,80\n"))
-	require.NoError(t, os.Rename("inbox/stranger.zip", "inbox/ann.zip"))
+	require.NoError(t, os.Rename("stranger.zip", "inbox/ann.zip"))
 	require.Contains(t, runs(gradeInbox, "points/2A.csv"), "The report is in")
 }
 
@@ -184,6 +186,7 @@ func TestTheResultsDoNotReplaceThoseOfAnotherClass(t *testing.T) {
 	runs := newCourseFolder(t)
 	for _, earlier := range []string{
 		"\ufeffstudent,points,file,notes\nbob,80,b.zip,\n",
+		"student;points;file;notes\nbob;80;b.zip;\n",
 		"学号,总分,文件,备注\nann,,,\nbob,?,b.rar,\ncy,,,\n",
 	} {
 		write(t, "points", "2A.csv", []byte(earlier))
@@ -193,13 +196,19 @@ func TestTheResultsDoNotReplaceThoseOfAnotherClass(t *testing.T) {
 
 	write(t, ".", "class.csv", []byte("id\n007\n"))
 	for reason, earlier := range map[string]string{
-		"nobody has points":             "student,points,file,notes\nbob,,,\n",
-		"half of the class dropped out": "student,points,file,notes\n007,,,\nbob,80,b.zip,\n,,c.zip,\n",
-		"a spreadsheet dropped zeros":   "student,points,file,notes\n7,80,a.zip,\n",
+		"nobody has points":           "student,points,file,notes\nbob,,,\n",
+		"a spreadsheet dropped zeros": "student,points,tasks,file,notes\n7,80,80,a.zip,\n",
 	} {
 		write(t, "points", "2A.csv", []byte(earlier))
 		require.Contains(t, runs(gradeInbox, "points/2A.csv"), "The report is in", reason)
 	}
+
+	// Half of the class has dropped out. That is refused only while a file without an owner may be Bob's.
+	write(t, "points", "2A.csv", []byte("student,points,tasks,file,notes\n007,,,,\nbob,80,80,b.zip,\n,,,c.zip,\n"))
+	require.Regexp(t, `class list: bob .* stranger.zip visitor`, runs(gradeInbox, "points/2A.csv"))
+	require.NoError(t, os.Remove("inbox/stranger.zip"))
+	require.NoError(t, os.RemoveAll("inbox/visitor"))
+	require.Contains(t, runs(gradeInbox, "points/2A.csv"), "The report is in")
 }
 
 func TestOneReportDoesNotReplaceTheResultsOfAClass(t *testing.T) {

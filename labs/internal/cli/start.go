@@ -189,7 +189,11 @@ func runNext(_ context.Context, p *program) error {
 	t, open := firstOpen(l, state)
 	if !open {
 		p.say(texts.AllGreen)
-		p.say(texts.MoreWork, l.Folder, l.Mutants.File, l.Questions.File)
+		if p.hasCaughtMutants(l, state) {
+			p.say(texts.OwnTestDone, l.Folder, l.Questions.File)
+		} else {
+			p.say(texts.MoreWork, l.Folder, l.Mutants.File, l.Questions.File)
+		}
 		return nil
 	}
 	p.showTask(t)

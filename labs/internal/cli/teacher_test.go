@@ -118,13 +118,22 @@ func TestRunUsesTheStudentsCode(t *testing.T) {
 func TestGradingNamesTheSkippedRowsOfTheClassList(t *testing.T) {
 	runs := newCourseFolder(t)
 	write(t, ".", "class.csv", []byte("id,name\nann,Ann Lee\nPage 1 of 1,\n"))
-	stderr, err := os.Create("stderr")
-	require.NoError(t, err)
-	defer stderr.Close()
-	original := os.Stderr
-	os.Stderr = stderr
-	defer func() { os.Stderr = original }()
+	stderr := captureStderr(t)
 
 	require.Contains(t, runs(gradeInbox, "2A.csv"), "The report is in")
-	require.Contains(t, string(read(t, ".", "stderr")), `class.csv:3: "Page 1 of 1,"`)
+	require.Contains(t, stderr(), `class.csv:3: "Page 1 of 1,"`)
+}
+
+// captureStderr redirects the standard error until the test ends. It returns a function that reads what was written.
+func captureStderr(t *testing.T) (written func() string) {
+	dir := t.TempDir()
+	stderr, err := os.Create(filepath.Join(dir, "stderr"))
+	require.NoError(t, err)
+	original := os.Stderr
+	os.Stderr = stderr
+	t.Cleanup(func() {
+		os.Stderr = original
+		require.NoError(t, stderr.Close())
+	})
+	return func() string { return string(read(t, dir, "stderr")) }
 }

@@ -88,45 +88,6 @@ func readPoints(file string, w Weight, class roster, notes *notes) (map[int]floa
 	return marks, nil
 }
 
-// StudentsWithPoints returns the IDs of the students in the class list who have points in file, even held ones.
-// It returns nil if either file cannot be read.
-func StudentsWithPoints(file, classFile string) (ids []string) {
-	class, _ := readRoster(classFile, &notes{}) // no file has an ID of an empty class
-	s, err := readPointsSheet(file, class)
-	if err != nil {
-		return nil
-	}
-
-	for _, r := range s.students {
-		if _, hasMark := parseMark(r.cell(s.column)); hasMark {
-			student, _ := class.find(r.cell(s.id))
-			ids = append(ids, class.ids[student])
-		}
-	}
-	return ids
-}
-
-// IsForAnotherClass reports whether a table of results has points, and fewer than half of its IDs are in the
-// class list.
-func IsForAnotherClass(table, classFile string) bool {
-	class, _ := readRoster(classFile, &notes{}) // grading has already read it
-	rows, _ := readRows(table, class)           // the rows before an error still show whose table it is
-
-	known, unknown, hasPoints := 0, 0, false
-	for _, r := range rows {
-		_, hasMark := parseMark(r.cell(1))
-		hasPoints = hasPoints || hasMark
-
-		id := r.cell(0)
-		if class.has(id) || class.isDamaged(id) {
-			known++
-		} else if id != "" && r.line > 1 {
-			unknown++
-		}
-	}
-	return hasPoints && known < unknown
-}
-
 // checkStudents returns an error that lists the rows with an invalid mark, or else those with the wrong name.
 func (s pointsSheet) checkStudents(class roster, isGraded bool) error {
 	var badMarks, badNames []row

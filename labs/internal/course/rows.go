@@ -117,7 +117,7 @@ const maxBadRows = 10
 var textFormula = regexp.MustCompile(`="([\w.@-]+)"`)
 
 // readRows returns the rows of a CSV file, without the empty ones. The separator depends on the teacher's locale,
-// so readRows chooses the one that gives the most rows with a known ID or its heading.
+// so readRows chooses the one that gives the most rows with a known ID, or with a heading for IDs or files.
 func readRows(file string, class roster) (rows []row, err error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
@@ -140,7 +140,7 @@ func readRows(file string, class roster) (rows []row, err error) {
 
 		known := 0
 		for _, r := range candidate {
-			if slices.ContainsFunc(r.cells, class.has) || r.has(idHeading) {
+			if slices.ContainsFunc(r.cells, class.has) || r.has(idHeading) || r.has(fileHeading) {
 				known++
 			}
 		}

@@ -73,6 +73,7 @@ type Submission struct {
 func (g Grader) Grade(ctx context.Context, s Submission) (report.Report, error) {
 	start := time.Now()
 	r := report.Report{Lab: g.Lab.ID, Title: g.Lab.Title.In(g.In), Student: s.Student, Notes: g.notes(s)}
+	r.TraceNote = g.traceNote(s)
 
 	steps := []func(context.Context, Submission, *report.Report) error{g.code, g.mutants, g.questions}
 	for _, step := range steps {

@@ -22,15 +22,9 @@ func (g Grader) notes(s Submission) (notes []string) {
 	if state.FromOtherCommit(g.Root) {
 		notes = append(notes, g.say(texts.OtherCommit, module.Commit(g.Root), state.Commit))
 	}
-
-	// Readers who grade their own workspace need no ID, and then answer the questions without one.
-	switch {
-	case state.Student == "" && g.Sandbox != sandbox.Trusted:
-		notes = append(notes, g.say(texts.UnknownStudent, lab.StateFile))
-	case state.Student != "" && !strings.EqualFold(state.Student, s.Student):
-		notes = append(notes, g.say(texts.OtherTrace, state.Student, s.Student))
+	if note := g.traceNote(s); note != "" {
+		notes = append(notes, note)
 	}
-
 	if note := g.Ignored(s.Files); note != "" {
 		notes = append(notes, note)
 	}
@@ -38,6 +32,21 @@ func (g Grader) notes(s Submission) (notes []string) {
 		notes = append(notes, g.say(warning))
 	}
 	return notes
+}
+
+// traceNote returns a note if the student may have answered the questions about another trace than the one that
+// grading uses. Otherwise it returns "".
+func (g Grader) traceNote(s Submission) string {
+	state, _ := lab.ReadState(s.Files) // the state file is optional
+
+	// Readers who grade their own workspace need no ID, and then answer the questions without one.
+	switch {
+	case state.Student == "" && g.Sandbox != sandbox.Trusted:
+		return g.say(texts.UnknownStudent, lab.StateFile)
+	case state.Student != "" && !strings.EqualFold(state.Student, s.Student):
+		return g.say(texts.OtherTrace, state.Student, s.Student)
+	}
+	return ""
 }
 
 // renamed returns a note if the grader refused to run code that was written for a different commit of the

@@ -22,6 +22,9 @@ type Report struct {
 	Took    time.Duration
 	Items   []Item
 	Notes   []string // remarks for the student or teacher, for example about what was not graded
+
+	// TraceNote repeats the note which says that the answers may be about another trace, if there is one.
+	TraceNote string
 }
 
 // Item is one graded line of a report, such as a test or a question.

@@ -34,11 +34,9 @@ func Each(public, chosen int, play func(seed uint64, tried int)) {
 	}
 }
 
-// Replay describes a seed for a failure message, including the go test flag that reproduces the run.
-// The check command needs no flag, because it always uses the same seeds.
-func Replay(seed uint64) string {
-	return fmt.Sprintf("seed %d (go test --lab.seed=%[1]d)", seed)
-}
+// Replay names a seed in a failure message. It gives no command, because check prints its own, which repeats the
+// run by using the same seeds.
+func Replay(seed uint64) string { return fmt.Sprintf("seed %d", seed) }
 
 // Own returns the seed that generates the execution trace for a student's questions. It is the value of
 // the -lab.seed flag, or 1 if the flag is not set.

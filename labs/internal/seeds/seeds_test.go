@@ -28,5 +28,5 @@ func TestStudentsShareSeedsButGradingUsesOthers(t *testing.T) {
 	*firstSeed = 100
 	require.Equal(t, []uint64{100, 101}, played())
 	require.NotEqual(t, first, Trace(1).Uint64(), "a different seed gives a different trace")
-	require.Equal(t, "seed 101 (go test --lab.seed=101)", Replay(101))
+	require.Equal(t, "seed 101", Replay(101))
 }

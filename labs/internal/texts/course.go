@@ -42,6 +42,10 @@ var (
 		EN: "This step has either failed or not been checked yet: %s\nRun `go run ./labs check` to find out which.",
 		ZH: "這一步還沒有檢查過，或者沒有通過：%s\n執行`go run ./labs check`就能知道是哪種情況。",
 	}
+	Unanswered = lang.Text{
+		EN: "\nWarning: these questions have no answer, and earn no points: %s\nRun `go run ./labs question`, write the answers in %s/%s, and pack again.",
+		ZH: "\n注意：這些問答題還沒有作答，不能得分：%s\n執行`go run ./labs question`查看題目，把答案寫在%s/%s中，然後重新打包。",
+	}
 	OwnTestUnchecked = lang.Text{
 		EN: "\nWarning: your own test is worth %d points, but `check` has not seen this version of it catch every mutant. Run this, and pack again after any fix:",
 		ZH: "\n注意：自己寫的測試佔%d分，但現在這一版還沒有經`check`確認能發現全部缺陷。先執行下面的命令，如果有問題，改好之後重新打包：",

@@ -16,10 +16,6 @@ var (
 		EN: "%s was not written, because it is named after another assignment than %s. Name the file %[2]s.csv.",
 		ZH: "沒有寫入%s，因為這是另一項成績的檔名，而現在評的是%s。把檔案命名為%[2]s.csv。",
 	}
-	OutputHasMorePoints = lang.Text{
-		EN: "Nothing was graded, because %s has points for students who have no submission in %s: %s\nPut all work, including late work, into one folder. Delete the old file only if you have removed or renamed those submissions on purpose.",
-		ZH: "沒有開始評分。%s裡有這些學生的分數，%s裡卻沒有他們的作業：%s\n把所有作業（包括遲交的）放進同一個目錄。如果這些作業是你有意移走或改名的，就先刪掉舊的成績檔案，再重新評分。",
-	}
 	OutputIsForAnotherClass = lang.Text{
 		EN: "Nothing was graded, because %s has points, and most of its students are not in %s.\nFor another course, write the results into another folder. For sections of one course, merge their class lists and their folders of submissions, and grade them together.",
 		ZH: "沒有開始評分。%s裡已經有分數，而其中多數學生不在%s裡。\n如果是另一門課，就把結果寫到別的目錄；如果是同一門課的幾個班，就把名單合併成一份，作業放進同一個目錄，一起評分。",
@@ -39,5 +35,37 @@ var (
 	CannotWrite = lang.Text{
 		EN: "%s was not written: %v\nIts folder must exist and be writable, the disk must have room, and no other program may have it open. Give -o another path, or fix that and run the command again.",
 		ZH: "沒有寫入%s：%v\n檢查所在目錄是否存在且可寫、磁碟是否已滿、檔案是否被其他程式佔用，然後重新執行命令；也可以在-o後面換一個路徑。",
+	}
+)
+
+// These texts say what grading again would lose, or has changed. OutputHasMorePoints encloses the five that follow it.
+var (
+	OutputHasMorePoints = lang.Text{
+		EN: "Nothing was graded, because points in %s would be lost.\n\n%s\n\nThen grade again. Delete %[1]s last, when this message lists only rows that you have dealt with, and submissions that you have removed or renamed on purpose.",
+		ZH: "沒有開始評分，否則%s裡的一些分數會遺失。\n\n%s\n\n處理完再重新評分。等到這條提示裡只剩下已經處理過的行，以及你有意移走或改名的作業，最後再刪除%[1]s。",
+	}
+	EditedRows = lang.Text{
+		EN: "These rows of %[1]s seem to have been changed by hand, because their points are not the sum of their parts:",
+		ZH: "%[1]s的這些行似乎被手工改過，因為總分不等於各項之和：",
+	}
+	ColumnsChanged = lang.Text{
+		EN: "Columns have been added or moved, so grading cannot tell which points were changed by hand. Check every row, and copy any column that you want to keep.",
+		ZH: "表中的列有增加或移動，無法判斷哪些分數被手工改過。需要逐行核對；自己加的列如果還有用，先另外保存。",
+	}
+	KeepEdits = lang.Text{
+		EN: "Enter the points that should count in decisions.csv in the same folder, under the ID that is now in the class list. If a student has several rows, those are the points of the best one. Put your values in place of ID and POINTS:\n  id,assignment,points,penalty\n  ID,%s,POINTS,",
+		ZH: "把應該計入的分數寫進同一目錄下的decisions.csv，學號以現在的名單為準。一位學生有多行的，取分數最高的那一行。格式如下，ID和POINTS要換成學號和分數：\n  id,assignment,points,penalty\n  ID,%s,POINTS,",
+	}
+	LostOwners = lang.Text{
+		EN: "These IDs have points, but are no longer in the class list: %s\nAnd these files in %s have no owner:%s\nIf you have corrected an ID, rename that student's file to the new ID, as in b01.zip. Move the other files, such as a dropout's, out of the folder.",
+		ZH: "這些學號有分數，但已經不在名單裡：%s\n同時，%s裡的這些檔案找不到對應的學生：%s\n如果更正過學號，就把這位學生的檔案改名為新學號，例如b01.zip。其餘的檔案（例如退課學生的作業）移出這個目錄。",
+	}
+	LostSubmissions = lang.Text{
+		EN: "These students have points, but no submission in %s: %s\nPut all work, including late work, into one folder.",
+		ZH: "這些學生有分數，%s裡卻沒有他們的作業：%s\n把所有作業（包括遲交的）放進同一個目錄。",
+	}
+	ChangedPoints = lang.Text{
+		EN: "These points differ from the earlier ones in %s:%s\nIf you had corrected one of them by hand, enter it in decisions.csv, which grading never changes.",
+		ZH: "這些分數和%s裡原來的不同：%s\n如果其中有你手工改過的分數，就把它寫進decisions.csv，評分不會改動那個檔案。",
 	}
 )

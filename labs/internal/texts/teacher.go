@@ -132,8 +132,8 @@ var (
 		ZH: "%s裡的最高分只有%g。所有分數都按百分制計算，如果不是百分制，需要先換算。",
 	}
 	HeldWithoutRow = lang.Text{
-		EN: "%s has no row for these students, who are held unless decisions.csv gives them points: %s\nIf grading wrote the file, grade again with the current class list. If you typed it, correct the ID in the row that has their points, or give them 0 with a row that has only the ID.",
-		ZH: "%s裡沒有這些學生的記錄，除非decisions.csv裡給了分數，否則成績待定：%s\n如果這個檔案是評分生成的，就用現在的名單重新評分。如果是手工填寫的，就改正他們的分數所在行的學號；沒交作業的，加一行只寫學號，按0分計算。",
+		EN: "%s has no row for these students, who are held unless decisions.csv gives them points: %s\nIf grading wrote the file, first put their submissions into the folder with the others, for example if they come from another section. Then grade again with the current class list. If you typed it, correct the ID in the row that has their points, or give them 0 with a row that has only the ID.",
+		ZH: "%s裡沒有這些學生的記錄，除非decisions.csv裡給了分數，否則成績待定：%s\n如果這個檔案是評分生成的，先把他們的作業（例如轉班之前交的）和其他作業放進同一個目錄，再用現在的名單重新評分。如果是手工填寫的，就改正他們的分數所在行的學號；沒交作業的，加一行只寫學號，按0分計算。",
 	}
 	NoRows = lang.Text{
 		EN: "%s has no row for these students, who get 0 unless you decide otherwise: %s",

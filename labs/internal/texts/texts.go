@@ -257,6 +257,10 @@ var (
 		EN: "There are two more ways to earn points. Write your own test in %[1]s/%[2]s, and answer the questions from `go run ./labs question` in %[1]s/%[3]s.",
 		ZH: "還有兩項也計分。一是在%[1]s/%[2]s中自己寫測試；二是回答`go run ./labs question`提出的問題，把答案寫在%[1]s/%[3]s中。",
 	}
+	OwnTestDone = lang.Text{
+		EN: "Your own test catches every mutant. Once you have answered the questions from `go run ./labs question` in %s/%s, hand in the file that `go run ./labs pack` creates.",
+		ZH: "你寫的測試已經能發現全部缺陷。回答完`go run ./labs question`提出的問題（答案寫在%s/%s中），就可以用`go run ./labs pack`打包繳交了。",
+	}
 	Hint   = lang.Text{EN: "%s, hint %d of %d", ZH: "%s，提示%d（共%d個）"}
 	NoTask = lang.Text{
 		EN: "This lab has no task %q. Run `go run ./labs list` to see its tasks.",
@@ -401,8 +405,8 @@ var (
 		ZH: "沒能從%s中讀到學號。問答題的答案因學號而異，所以答對的題也可能被判錯。需要用`go run ./labs pack`重新打包並繳交。",
 	}
 	OtherTrace = lang.Text{
-		EN: "The answers are about the trace for the ID %s, but were graded against the trace for %s, so correct ones may have been marked wrong.",
-		ZH: "問答題是按學號%s的執行軌跡作答的，評分用的卻是%s的軌跡，所以答對的題也可能被判錯。",
+		EN: "The answers are about the trace for the ID %s, but were graded against the trace for %s, so correct ones may have been marked wrong. If both IDs are this student's, the teacher can enter the corrected total in decisions.csv.",
+		ZH: "問答題是按學號%s的執行軌跡作答的，評分用的卻是%s的軌跡，所以答對的題也可能被判錯。如果兩個學號確實是同一位學生的，教師可以把更正後的總分寫進decisions.csv。",
 	}
 	WrongForm = lang.Text{
 		EN: "Answer %d in %s is %.60q, which earns no points because it is not in the form that the question asks for. Write only the value, without brackets or a unit, and any number in digits.",

@@ -1,0 +1,155 @@
+package course
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/labs/internal/texts"
+)
+
+// This file reads the results of an earlier grading, so that grading again loses no points without a word.
+
+// A table is a sheet that grading has written. The teacher may have edited it since.
+type table struct {
+	sheet
+	points int   // the column with the total
+	err    error // why the rows end before the file does, or nil
+}
+
+// readTable reads a file, and reports whether it is one of grading's tables, in any language and with any separator.
+func readTable(file string, class roster) (t table, ok bool) {
+	rows, err := readRows(file, class)
+	t = table{sheet: newSheet(rows, findHeadings(rows, 0)), points: 1, err: err}
+	if t.beginsAsWritten() {
+		return t, true
+	}
+
+	// The teacher may have moved the columns.
+	if columns := t.headings.idHeadings(); columns != nil {
+		t.id = columns[0]
+	}
+	if columns := t.headings.columns(plainHeading); columns != nil {
+		t.points = columns[0]
+	}
+	return t, t.headings.has(fileHeading)
+}
+
+// IsResults reports whether file is a table with the results of a whole class.
+func IsResults(file string) bool {
+	_, ok := readTable(file, roster{})
+	return ok
+}
+
+// beginsAsWritten reports whether the table begins with the first two headings that grading writes.
+func (t table) beginsAsWritten() bool {
+	return slices.ContainsFunc(lang.All, func(in lang.Language) bool {
+		return strings.HasPrefix(squeeze(t.headings.String()), strings.ReplaceAll(texts.PointsColumns.In(in), "|", ","))
+	})
+}
+
+// edits returns a message that lists the students' rows which grading cannot have written, or nil if there are none.
+func (t table) edits() error {
+	// The parts lie between the points and the name of the submission, which only the notes follow.
+	end, isAsWritten := t.headings.width(), t.beginsAsWritten()
+	if columns := t.headings.columns(fileHeading); columns != nil {
+		isAsWritten = isAsWritten && end <= columns[0]+2
+		end = columns[0]
+	}
+	if !isAsWritten {
+		return t.headings.errorf(texts.ColumnsChanged)
+	}
+
+	var edited []row
+	for _, r := range t.rows {
+		if r.cell(t.id) != "" && !r.addsUp(end) {
+			edited = append(edited, r)
+		}
+	}
+	if edited == nil {
+		return nil
+	}
+	return listRows(texts.EditedRows, edited, len(edited))
+}
+
+// addsUp reports whether the row's points are the sum of its parts, which end before the given column. If the parts
+// are blank, the submission was not graded, so the points have to be empty or held.
+func (r row) addsUp(end int) bool {
+	sum, hasParts := 0.0, false
+	for column := 2; column < end; column++ {
+		if part, err := parseNumber(r.cell(column)); err == nil {
+			sum += part
+			hasParts = true
+		}
+	}
+
+	if !hasParts {
+		return r.cell(1) == "" || squeeze(r.cell(1)) == HeldMark
+	}
+	points, ok := parseMark(r.cell(1))
+	return ok && points == sum
+}
+
+// strangers returns the IDs that have points, even held ones, but are not in the class list. It also reports whether
+// the table is another class's, which means that it has points, and fewer than half of its IDs are in the list.
+func (t table) strangers(class roster) (ids []string, isForAnotherClass bool) {
+	known, unknown, hasPoints := 0, 0, false
+	for _, r := range t.rows {
+		_, hasMark := parseMark(r.cell(t.points))
+		hasPoints = hasPoints || hasMark
+
+		id := r.cell(t.id)
+		switch {
+		case class.has(id) || class.isDamaged(id):
+			known++
+		case id != "":
+			unknown++
+			if hasMark {
+				ids = append(ids, id)
+			}
+		}
+	}
+	return slices.Compact(ids), hasPoints && known < unknown
+}
+
+// Results describes a file of points that grading is about to replace. The zero value stands for no file.
+type Results struct {
+	File string
+
+	// Points holds the points of each student in the class list who has some, which may be [HeldMark].
+	Points map[string]string
+
+	// The remaining fields are set only if the file is one of grading's tables.
+	Strangers []string // the IDs that have points, but are not in the class list
+	Edits     error    // describes what the teacher has changed by hand, or is nil
+}
+
+// ReadResults reads a file that grading is about to replace, which may have any content. It returns an error if the
+// file is the table of another class, or a table that cannot be read to its end.
+func ReadResults(file, classFile string) (Results, error) {
+	class, _ := readRoster(classFile, &notes{}) // grading has already read it
+	results := Results{File: file, Points: map[string]string{}}
+	if s, err := readPointsSheet(file, class); err == nil {
+		marks, _ := s.marks(class, true, &notes{})
+		for student, points := range marks {
+			mark := fmt.Sprint(points)
+			if math.IsNaN(points) {
+				mark = HeldMark
+			}
+			results.Points[class.ids[student]] = mark
+		}
+	}
+
+	t, ok := readTable(file, class)
+	if !ok {
+		return results, nil
+	}
+	strangers, isForAnotherClass := t.strangers(class)
+	if isForAnotherClass {
+		return Results{}, texts.Errorf(texts.OutputIsForAnotherClass, file, classFile)
+	}
+	results.Strangers, results.Edits = strangers, t.edits()
+	return results, t.err
+}
