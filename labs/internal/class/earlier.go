@@ -56,6 +56,10 @@ func (c Class) showChanges(table Table) {
 	if changes != "" {
 		fmt.Fprintf(c.Progress, "\n%s\n", texts.Page(c.say(texts.ChangedPoints, c.Earlier.File, changes)))
 	}
+	if c.Earlier.Strangers != nil {
+		dropped := c.say(texts.DroppedIDs, c.Earlier.File, strings.Join(c.Earlier.Strangers, " "))
+		fmt.Fprintf(c.Progress, "\n%s\n", texts.Page(dropped))
+	}
 }
 
 // pointsOf returns the points that count for a student. They are those of the best row, unless a row is held.

@@ -116,11 +116,12 @@ func TestACorrectedIDDoesNotLoseItsPoints(t *testing.T) {
 	const earlier = heading + "amn,40,40,0,lab-amn,\nbob,40,40,0,bob,\n"
 	said, refused := gradeOver(t, earlier, "bob", "lab-amn (1)")
 	require.True(t, refused)
-	require.Regexp(t, `class list: amn And .* no owner: lab-amn \(1\) If you have corrected`, said)
+	require.Regexp(t, `class list: amn \(40\) And .* no owner: lab-amn \(1\) If you have corrected`, said)
 
 	for _, inbox := range [][]string{{"bob", "ann"}, {"bob"}} { // the file is renamed, or removed like a dropout's
 		said, refused = gradeOver(t, earlier, inbox...)
 		require.False(t, refused, said)
+		require.Contains(t, said, "no longer in the class list: amn (40) If you have corrected")
 	}
 }
 
@@ -129,7 +130,7 @@ func TestOneRefusalListsAllThatWouldBeLost(t *testing.T) {
 	earlier := heading + "amn,97,40,0,lab-amn,\nbob,40,40,0,bob,\ncy,50,40,0,cy,\n"
 	said, refused := gradeOver(t, earlier, "lab-amn", "cy")
 	require.True(t, refused)
-	require.Regexp(t, `"amn,97.*"cy,50.*decisions.csv.*: amn .*: lab-amn .*rename.*no submission in .*: bob .*Delete`, said)
+	require.Regexp(t, `"amn,97.*"cy,50.*decisions.csv.*: amn .*: lab-amn .*rename.*no submission in .*: bob .*delete .* and grade once more`, said)
 }
 
 // Ann's row was edited in a way that keeps its sum right. Only the best of Bob's rows counts, and Cy is new.

@@ -92,8 +92,8 @@ func (r row) addsUp(end int) bool {
 	return ok && points == sum
 }
 
-// strangers returns the IDs that have points, even held ones, but are not in the class list. It also reports whether
-// the table is another class's, which means that it has points, and fewer than half of its IDs are in the list.
+// strangers returns [Results.Strangers]. It also reports whether the table is another class's, which means that it has
+// points, and fewer than half of its IDs are in the class list.
 func (t table) strangers(class roster) (ids []string, isForAnotherClass bool) {
 	known, unknown, hasPoints := 0, 0, false
 	for _, r := range t.rows {
@@ -107,11 +107,11 @@ func (t table) strangers(class roster) (ids []string, isForAnotherClass bool) {
 		case id != "":
 			unknown++
 			if hasMark {
-				ids = append(ids, id)
+				ids = append(ids, fmt.Sprintf("%s (%s)", id, r.cell(t.points)))
 			}
 		}
 	}
-	return slices.Compact(ids), hasPoints && known < unknown
+	return ids, hasPoints && known < unknown
 }
 
 // Results describes a file of points that grading is about to replace. The zero value stands for no file.
@@ -122,7 +122,7 @@ type Results struct {
 	Points map[string]string
 
 	// The remaining fields are set only if the file is one of grading's tables.
-	Strangers []string // the IDs that have points, but are not in the class list
+	Strangers []string // the IDs that are not in the class list but have points, as in "b01 (85)"
 	Edits     error    // describes what the teacher has changed by hand, or is nil
 }
 

@@ -41,8 +41,8 @@ var (
 // These texts say what grading again would lose, or has changed. OutputHasMorePoints encloses the five that follow it.
 var (
 	OutputHasMorePoints = lang.Text{
-		EN: "Nothing was graded, because points in %s would be lost.\n\n%s\n\nThen grade again. Delete %[1]s last, when this message lists only rows that you have dealt with, and submissions that you have removed or renamed on purpose.",
-		ZH: "沒有開始評分，否則%s裡的一些分數會遺失。\n\n%s\n\n處理完再重新評分。等到這條提示裡只剩下已經處理過的行，以及你有意移走或改名的作業，最後再刪除%[1]s。",
+		EN: "Nothing was graded, because points in %s would be lost.\n\n%s\n\nThen grade again. If this message returns, but lists only rows that you have dealt with, or submissions that you have removed or renamed on purpose, delete %[1]s and grade once more.",
+		ZH: "沒有開始評分，否則%s裡的一些分數會遺失。\n\n%s\n\n處理完再重新評分。如果這條提示仍然出現，但列出的只有已經處理過的行，或者你有意移走、改名的作業，就刪除%[1]s，然後再評一次。",
 	}
 	EditedRows = lang.Text{
 		EN: "These rows of %[1]s seem to have been changed by hand, because their points are not the sum of their parts:",
@@ -53,16 +53,20 @@ var (
 		ZH: "表中的列有增加或移動，無法判斷哪些分數被手工改過。需要逐行核對；自己加的列如果還有用，先另外保存。",
 	}
 	KeepEdits = lang.Text{
-		EN: "Enter the points that should count in decisions.csv in the same folder, under the ID that is now in the class list. If a student has several rows, those are the points of the best one. Put your values in place of ID and POINTS:\n  id,assignment,points,penalty\n  ID,%s,POINTS,",
-		ZH: "把應該計入的分數寫進同一目錄下的decisions.csv，學號以現在的名單為準。一位學生有多行的，取分數最高的那一行。格式如下，ID和POINTS要換成學號和分數：\n  id,assignment,points,penalty\n  ID,%s,POINTS,",
+		EN: "Enter the points that should count in decisions.csv in the same folder, under the ID that is now in the class list. If a student has several rows, enter the points of the best one. The rows stay in this list even after that. Put your values in place of ID and POINTS:\n  id,assignment,points,penalty\n  ID,%s,POINTS,",
+		ZH: "把應該計入的分數寫進同一目錄下的decisions.csv，學號以現在的名單為準。一位學生有多行的，取分數最高的那一行。寫入之後，這些行仍然會列在這裡。格式如下，ID和POINTS要換成學號和分數：\n  id,assignment,points,penalty\n  ID,%s,POINTS,",
 	}
 	LostOwners = lang.Text{
-		EN: "These IDs have points, but are no longer in the class list: %s\nAnd these files in %s have no owner:%s\nIf you have corrected an ID, rename that student's file to the new ID, as in b01.zip. Move the other files, such as a dropout's, out of the folder.",
-		ZH: "這些學號有分數，但已經不在名單裡：%s\n同時，%s裡的這些檔案找不到對應的學生：%s\n如果更正過學號，就把這位學生的檔案改名為新學號，例如b01.zip。其餘的檔案（例如退課學生的作業）移出這個目錄。",
+		EN: "These IDs have points, but are no longer in the class list: %s\nAnd these files in %s have no owner:%s\nIf you have corrected an ID, rename that student's file to the new ID, as in ID.zip. Move the other files, such as a dropout's, out of the folder.",
+		ZH: "這些學號有分數，但已經不在名單裡：%s\n同時，%s裡的這些檔案找不到對應的學生：%s\n如果更正過學號，就把這位學生的檔案改名為「新學號.zip」。其餘的檔案（例如退課學生的作業）移出這個目錄。",
 	}
 	LostSubmissions = lang.Text{
-		EN: "These students have points, but no submission in %s: %s\nPut all work, including late work, into one folder.",
-		ZH: "這些學生有分數，%s裡卻沒有他們的作業：%s\n把所有作業（包括遲交的）放進同一個目錄。",
+		EN: "These students have points, but no submission in %s: %s\nPut all work, including late work, into one folder. If their file is there but has no owner, rename it to their ID.",
+		ZH: "這些學生有分數，%s裡卻沒有他們的作業：%s\n把所有作業（包括遲交的）放進同一個目錄。如果作業就在目錄裡，只是找不到對應的學生，就把檔名改成學號。",
+	}
+	DroppedIDs = lang.Text{
+		EN: "These IDs had points in %s, and have lost their rows because they are no longer in the class list: %s\nIf you have corrected one of them, compare its points with those of the new ID.",
+		ZH: "這些學號在%s裡原本有分數，因為已經不在名單裡，新的結果中不再有它們：%s\n如果其中有更正過的學號，就和新學號的分數核對一下。",
 	}
 	ChangedPoints = lang.Text{
 		EN: "These points differ from the earlier ones in %s:%s\nIf you had corrected one of them by hand, enter it in decisions.csv, which grading never changes.",
