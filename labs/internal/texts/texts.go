@@ -405,8 +405,8 @@ var (
 		ZH: "沒能從%s中讀到學號。問答題的答案因學號而異，所以答對的題也可能被判錯。需要用`go run ./labs pack`重新打包並繳交。",
 	}
 	OtherTrace = lang.Text{
-		EN: "The answers are about the trace for the ID %s, but were graded against the trace for %s, so correct ones may have been marked wrong. If both IDs are this student's, the teacher can see what the answers earn with `grade -submission FILE -student %[1]s`, and enter the corrected total in decisions.csv.",
-		ZH: "問答題是按學號%s的執行軌跡作答的，評分用的卻是%s的軌跡，所以答對的題也可能被判錯。如果兩個學號確實是同一位學生的，教師可以用`grade -submission 檔案 -student %[1]s`查看問答題應得的分數，再把更正後的總分寫進decisions.csv。",
+		EN: "The answers are about the trace for the ID %s, but were graded against the trace for %s, so correct ones may have been marked wrong. If both IDs are this student's, the teacher can see what the answers earn with `grade -submission FILE -student %[1]s -key KEY`, and enter the corrected total in decisions.csv.",
+		ZH: "問答題是按學號%s的執行軌跡作答的，評分用的卻是%s的軌跡，所以答對的題也可能被判錯。如果兩個學號確實是同一位學生的，教師可以用`grade -submission 檔案 -student %[1]s -key 金鑰`查看問答題應得的分數，再把更正後的總分寫進decisions.csv。",
 	}
 	WrongForm = lang.Text{
 		EN: "Answer %d in %s is %.60q, which earns no points because it is not in the form that the question asks for. Write only the value, without brackets or a unit, and any number in digits.",
