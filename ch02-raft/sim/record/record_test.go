@@ -115,6 +115,17 @@ func TestAChangeIsNotCalledNothing(t *testing.T) {
 	assert.Equal(t, "S1 writes to its disk.", sentenceFor(savedTerm, false).EN)
 }
 
+// A student's node may have several syncs open, and the end of one says nothing about the others.
+func TestACompletedSyncIsNamed(t *testing.T) {
+	synced := sentenceFor(trace.Event{Kind: trace.Saved, Node: 1, Value: 7}, true)
+	assert.Equal(t, lang.Text{EN: "S1's sync with ID 7 has completed.", ZH: "S1的sync（ID為7）完成了。"}, synced)
+}
+
+func TestARequestWithoutAKeyHasNoStraySpace(t *testing.T) {
+	call := sentenceFor(trace.Event{Kind: trace.Call, Node: 1, Msg: "txn"}, true)
+	assert.Equal(t, lang.Text{EN: "A client sends S1 a request: txn.", ZH: "客戶端向S1送出請求：txn。"}, call)
+}
+
 // Read must refuse a file that is empty, malformed or endless. It must also refuse a recording that refers to a
 // step, a log, a text or a node that does not exist.
 func TestABadFileIsRefused(t *testing.T) {

@@ -229,10 +229,11 @@ var eventSentences = []struct {
 		ZH: "S{node}回覆請求#{request}：{text}。",
 	}},
 	{trace.Return, nil, lang.Text{EN: "S{node} answers request #{request}.", ZH: "S{node}回覆請求#{request}。"}},
-	{trace.Call, nil, lang.Text{
+	{trace.Call, hasText, lang.Text{
 		EN: "A client sends S{node} a request: {message} {text}.",
 		ZH: "客戶端向S{node}送出請求：{message} {text}。",
 	}},
+	{trace.Call, nil, lang.Text{EN: "A client sends S{node} a request: {message}.", ZH: "客戶端向S{node}送出請求：{message}。"}},
 	{trace.Term, mayBeOldVote, lang.Text{
 		EN: "S{node} is a follower in term {term}, and its vote is for S{peer}.",
 		ZH: "S{node}是任期{term}的Follower，它記錄的投票對象是S{peer}。",
@@ -288,6 +289,10 @@ var eventSentences = []struct {
 	{trace.Deliver, nil, lang.Text{EN: "S{node} receives {message} from S{peer}.", ZH: "S{node}收到S{peer}的{message}。"}},
 	{trace.Term, nil, lang.Text{EN: "S{node} enters term {term}.", ZH: "S{node}進入任期{term}。"}},
 	{trace.Apply, nil, lang.Text{EN: "S{node} applies entry {index}.", ZH: "S{node}套用條目{index}。"}},
+	{trace.Saved, hasUnknownDisk, lang.Text{
+		EN: "S{node}'s sync with ID {request} has completed.",
+		ZH: "S{node}的sync（ID為{request}）完成了。",
+	}},
 	{trace.Saved, nil, lang.Text{EN: "S{node}'s disk has finished writing.", ZH: "S{node}的磁碟寫完了。"}},
 	{trace.Send, nil, lang.Text{EN: "S{node} sends {message}.", ZH: "S{node}送出{message}。"}},
 	{trace.Save, nil, lang.Text{EN: "S{node} writes to its disk.", ZH: "S{node}寫入磁碟。"}},

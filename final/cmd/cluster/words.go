@@ -133,22 +133,23 @@ In scripts (on Windows, write curl.exe):
 	}
 
 	noRequest = lang.Text{
-		EN: "There is no request %q. Type help for a list.",
-		ZH: "不支援%q。輸入help可以看到所有請求。",
+		EN: "There is no request %q. Separate the words with ASCII spaces, or type help for a list.",
+		ZH: "不支援%q。各個詞之間要用半形空格；輸入help可以看到所有請求。",
 	}
 	badFlag = lang.Text{
 		EN: "Not sent: %q is not supported here. Usage: %s %s",
 		ZH: "請求沒有送出：不支援%q。用法：%s %s",
 	}
 	badArguments = lang.Text{
-		EN: "Not sent: an argument is missing, extra or invalid. Put quotes around text with spaces. Usage: %s %s",
-		ZH: "請求沒有送出：參數的數量或格式不對，含空格的文字要加引號。用法：%s %s",
+		EN: `Not sent: an argument is missing, extra or invalid. Put quotes (") around text with spaces. ` +
+			"The quotes, and the spaces between arguments, must be ASCII. Usage: %s %s",
+		ZH: `請求沒有送出：參數的數量或格式不對。含空格的文字要加英文引號（"），參數之間要用半形空格。用法：%s %s`,
 	}
 	badTxn = lang.Text{
 		EN: "Not sent: a transaction has one condition here (mod, create, ver, val or lease), " +
-			`with two texts in double quotes, in which a backslash is written \\. ` +
+			`with two texts in ASCII double quotes, in which a backslash is written \\. ` +
 			"Each request is a put, get or del. Usage: txn %s",
-		ZH: "請求沒有送出：控制台的交易只能有一個條件（mod、create、ver、val或lease），其中的鍵和值要加雙引號，反斜線要寫成\\\\；請求只能是put、get或del。用法：txn %s",
+		ZH: "請求沒有送出：控制台的交易只能有一個條件（mod、create、ver、val或lease），其中的鍵和值要加英文雙引號，反斜線要寫成\\\\；請求只能是put、get或del。用法：txn %s",
 	}
 	openQuote = lang.Text{EN: "Not sent: a quote is not closed.", ZH: "請求沒有送出：引號沒有成對。"}
 	badEscape = lang.Text{

@@ -218,13 +218,13 @@ var liveWords = map[string]lang.Text{
 	"deleted":   {EN: "deleted", ZH: "已刪除"},
 	"notShown":  {EN: "Revision %s is not among those shown.", ZH: "revision %s不在顯示的範圍內。"},
 	"leased":    {EN: "has a lease", ZH: "有租約"},
-	"leaseEnds": {EN: "lease expires in %s s", ZH: "租約在%s秒後到期"},
+	"leaseEnds": {EN: "lease: %s s", ZH: "租約剩%s秒"},
 	"value":     {EN: "%s-byte value, version %s, created at %s", ZH: "%s位元組，version %s，創建於revision %s"},
 
 	// The timeline.
 	"now":       {EN: "Live", ZH: "現在"},
 	"recording": {EN: "Recording", ZH: "重播"},
-	"ago":       {EN: "%s s ago", ZH: "%s秒前"},
+	"ago":       {EN: "As it was %s s ago", ZH: "%s秒前的狀態"},
 	"minute":    {EN: "last minute", ZH: "最近一分鐘"},
 	"pause":     {EN: "Pause", ZH: "暫停"},
 	"resume":    {EN: "Back to now", ZH: "回到現在"},

@@ -68,6 +68,7 @@ func badInputIsRejected(t *testing.T, b *liveTab) {
 
 	b.open("/zh-CN/live")
 	assert.Contains(t, b.enter("put kept").Text, "请求没有")
+	assert.Regexp(t, "英文引号.*半角空格", b.enter("put 名字 “张 三”").Text)
 	assert.Equal(t, before.Revision, b.insist("get kept").Revision)
 }
 
@@ -179,8 +180,8 @@ func buttonsThatGoAwayPassTheFocus(t *testing.T, b *liveTab) {
 	press(".watching button", "[role=log]")
 	b.insist("put focus 1")
 	press("main > header > button:not(#record)", ".experiments h2")
-	press("[data-experiment=forward] button:enabled", ".guide")
-	press(".guide > button:last-child", "h1")
+	press("[data-experiment=forward] button:enabled", ".guide p")
+	press(".guide > button:last-child", ".experiments h2")
 }
 
 // startExperiment starts an experiment, and returns the name of the member that it is about.

@@ -174,5 +174,21 @@ func TestTheGameSaysOnlyWhatIsTrue(t *testing.T) {
 	// S2 and S3 both win term 2, and then the election at S1 makes S3 step down.
 	b.openGame("level=twice&moves=timer2-timer3-vote12-vote13-timer1-vote13")
 	assert.Equal(t, 1, eval[int](b, `$$(".stage .leader").length`))
-	assert.Contains(t, b.text(".advice"), "At that moment: A term has a second leader: S3.")
+	assert.Contains(t, b.text(".advice"), `no client has noticed yet: "A term has a second leader: S3."`)
+}
+
+// The levels that are won with a crash have five kinds of move, and a phone must show them all.
+func TestAPhoneShowsTheButtonsForACrash(t *testing.T) {
+	testenv.Long(t)
+	b := newGameTab(t)
+	b.resize(360, 640)
+	for _, language := range []string{"en", "zh-CN"} {
+		for _, level := range []string{"disk", "amnesia"} {
+			b.open("/" + language + "/game?level=" + level)
+			b.waitFor(`$(".stage text")`)
+			for _, move := range eval[[]string](b, `$$("[data-move]").map(button => button.dataset.move)`) {
+				assert.True(t, b.isUncovered("[data-move="+move+"]"), "%s, %s: %s", language, level, move)
+			}
+		}
+	}
 }

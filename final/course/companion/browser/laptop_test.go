@@ -95,3 +95,27 @@ func TestThePictureAndTheCodeShareAColumn(t *testing.T) {
 	b.click("#fold")
 	b.waitFor(code + ".height > 520")
 }
+
+// In a low window, the picture leaves room for only a few lines of code. A reader who asks for code gets the room.
+func TestALinkToCodeFoldsThePictureInALowWindow(t *testing.T) {
+	const (
+		path     = "/en/ch05-wal-snap/book/en/5.1.3.md#stop3"
+		isFolded = `$("main").matches(".folded")`
+	)
+	b := newTab(t, pagesWithEtcd(t))
+	for _, link := range []string{`#stop3 p a[href*="tear.go"]`, `#stop3 p a[href*="/v3.3.8/"][href*="#L"]`} {
+		for size, folds := range map[[2]int64]bool{{1280, 585}: true, {1440, 900}: false, {360, 640}: false} {
+			b.resize(size[0], size[1])
+			b.open(path)
+			b.waitSentence("")
+			require.False(t, eval[bool](b, isFolded), "scrolling to a stop must not fold the picture")
+
+			for range 2 { // the second click must not unfold it
+				b.click(link)
+				assert.Equal(t, folds, eval[bool](b, isFolded), "%s at %v", link, size)
+			}
+			b.click("#stop3 .cue")
+			b.waitFor("!" + isFolded)
+		}
+	}
+}

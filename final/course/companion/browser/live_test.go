@@ -133,6 +133,7 @@ func TestTheLiveCluster(t *testing.T) {
 		{"each hop leads to its code", eachHopLeadsToItsCode},
 		{"the URL restores the view", theURLRestoresTheView},
 		{"the page says what it no longer remembers", forgottenMomentsAreReported},
+		{"the first screen says that it shows the past", theFirstScreenSaysThatItShowsThePast},
 		{"no single key harms a member", noSingleKeyHarmsAMember},
 		{"markup from the terminal is text", markupFromTheTerminalIsText},
 		{"bad input is rejected", badInputIsRejected},
@@ -282,6 +283,35 @@ func theURLRestoresTheView(t *testing.T, b *liveTab) {
 	assert.Equal(t, posts, b.posts.Load(), "the request is not sent again")
 	b.press(kb.End)
 	b.waitFor(`!$(".faults button").disabled && !location.search.includes("at=")`)
+}
+
+// theFirstScreenSaysThatItShowsThePast pauses the page, also in windows whose strip is below the fold. The way back
+// must be in view, and must cover neither the heading nor the command line.
+func theFirstScreenSaysThatItShowsThePast(t *testing.T, b *liveTab) {
+	const covered = `(box => $$("h1, main > header > *, .console form").filter(e => {
+		const text = new Range();
+		text.selectNodeContents(e);
+		return [...text.getClientRects()].some(other =>
+			other.left < box.right && box.left < other.right && other.top < box.bottom && box.top < other.bottom) &&
+			!e.matches("div");
+	}).map(e => e.textContent))($(".transport").getBoundingClientRect())`
+
+	for _, size := range [][2]int64{{1440, 900}, {1366, 625}, {1280, 585}, {390, 844}, {360, 640}} {
+		b.resize(size[0], size[1])
+		b.open("/en/live")
+		b.waitFor(`$("[data-role=leader]")`)
+		b.press(" ")
+		b.waitFor(`location.search.includes("at=")`)
+
+		require.True(t, b.isUncovered(".transport button"), size)
+		assert.True(t, b.isUncovered(".count b"), size)
+		assert.Regexp(t, `Back to now\s+As it was \d+ s ago`, eval[string](b.tab, `$(".transport").innerText`), size)
+		assert.Empty(t, eval[[]string](b.tab, covered), size)
+		assert.Zero(t, b.overflow(), size)
+
+		b.click(".transport button")
+		b.waitFor(`!location.search.includes("at=")`)
+	}
 }
 
 func forgottenMomentsAreReported(t *testing.T, b *liveTab) {

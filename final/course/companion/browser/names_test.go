@@ -104,6 +104,13 @@ func TestSearchFindsEtcdsFunctionFirst(t *testing.T) {
 	b.press("raft.go:911")
 	b.waitFor(`$("#finder a[href$='/raft/raft.go#L911']")?.textContent.includes("stepLeader")`)
 
+	// Several files named util.go are somewhere below etcdserver.
+	for _, query := range []string{"etcdserver/util.go:100", "/go/src/etcd/etcdserver/util.go:100"} {
+		eval[any](b, `$("#finder input").select()`)
+		b.press(query)
+		assert.Regexp(t, `^etcdserver/util.go`, b.text("#finder li"), query)
+	}
+
 	eval[any](b, `$("#finder input").select()`)
 	b.press("applyTxn")
 	b.waitFor(`$("#finder li")?.textContent.startsWith("applierV3backend.applyTxn")`)

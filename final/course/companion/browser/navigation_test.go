@@ -98,6 +98,7 @@ func TestTheFirstSearchResultIsTheRightOne(t *testing.T) {
 			{"request timed out", "etcdserver: request timed out, sometimes"},
 			{"rpc error: code = Unavailable desc = etcdserver: no leader", "etcdserver: no leader"},
 			{"publish error: etcdserver: request timed out", "failed to publish local member"},
+			{`{"level":"warn","caller":"etcdserver/util.go:170","msg":"apply request took too long"}`, "took too long"},
 		},
 		"zh-TW": {
 			{"租约", "租約"},

@@ -160,3 +160,16 @@ func TestThePlaygroundStartsPlainAndRespectsReducedMotion(t *testing.T) {
 	b.click("#internals")
 	b.waitFor(`$("#code .rule").checkVisibility()`)
 }
+
+// A node's menu has other items once that node leads. The test steps through an election while the menu is open.
+func TestAnItemOfAMenuNeverBecomesAnother(t *testing.T) {
+	b := newTab(t, pages)
+	for item, focused := range map[string]string{"compact": `[data-act="compact 2"]`, "campaign": "dialog.acts"} {
+		b.open("/en/playground?nodes=5&step=1&do=1+campaign+2")
+		b.waitSentence("")
+		b.press("2" + kb.Enter)
+		b.waitFor(`$("[data-act^=campaign]") && !$("[data-act^=%s]").focus()`, item)
+		b.waitFor(`$("[data-act^=transfer]") || $("#next").click()`)
+		assert.True(t, eval[bool](b, "document.activeElement.matches('"+focused+"')"), item)
+	}
+}

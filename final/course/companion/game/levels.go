@@ -245,7 +245,7 @@ var Levels = []Level{
 		Bug:      "ch02-vote-forgotten-at-restart",
 		Lesson:   "2.1",
 		Setup:    agreed(3),
-		Verbs:    "write talk timer vote crash",
+		Verbs:    "write timer crash talk vote",
 		Writes:   1,
 		Solution: "timer2-timer3-vote12-crash1-vote13-write2-talk12",
 

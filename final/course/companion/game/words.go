@@ -51,8 +51,8 @@ var Words = map[string]lang.Text{
 		ZH: "你的最後一次寫入不見了，但它從未得到「ok」，所以不算數。請撤銷或重新開始。",
 	},
 	"cracked": {
-		EN: "Something cracked, but no client has noticed. At that moment: {}",
-		ZH: "已經出現裂痕，但客戶端還沒發現。當時的情況：{}",
+		EN: `Safety was violated, but no client has noticed yet: "{}"`,
+		ZH: "安全性已經被破壞，只是客戶端還沒發現：「{}」",
 	},
 
 	// These name the moves. Without the parts in brackets, they are the headings above the buttons.

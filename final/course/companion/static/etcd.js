@@ -56,6 +56,19 @@ function visit(event, versions, name) {
   return true;
 }
 
+/**
+ * makeRoomFor folds the picture if fewer than ten lines of code are in view, and there are more.
+ *
+ * @param {?HTMLElement} box The element in which the code scrolls.
+ */
+function makeRoomFor(box) {
+  const fold = $("#fold[aria-expanded=true]");
+  if (!fold?.checkVisibility() || !(box?.scrollHeight > box?.clientHeight)) return;
+
+  const linesInView = [...box.querySelectorAll("[data-n]")].filter(isInView);
+  if (linesInView.length < 10) fold.click();
+}
+
 const allVersions = $$(".versions");
 for (const versions of allVersions) {
   // A link to the file with this project's code shows that version. If such a link comes before any
@@ -68,7 +81,9 @@ for (const versions of allVersions) {
   if (first && !lineOf(first)) show(versions, "ours");
 
   for (const link of links.filter(link => link.href === ourFile)) {
-    link.addEventListener("click", event => visit(event, versions, "ours"));
+    link.addEventListener("click", event => {
+      if (visit(event, versions, "ours")) makeRoomFor($("#code .lines"));
+    });
   }
 }
 
@@ -130,6 +145,7 @@ for (const [link, line] of lines) {
     const { version } = line.closest("[data-version]").dataset;
     if (!visit(event, line.closest(".versions"), version)) return;
     point(link);
+    makeRoomFor(line.closest(".listings"));
     if (isCodeInText()) history.pushState(null, ""); // Back returns to the link.
 
     // An entry in the list of functions is about the lines that follow, so leave room for them.

@@ -3,7 +3,7 @@
 // Each experiment is a series of steps that concern one member, its subject.
 
 import { html, useEffect, useRef } from "./vendor/preact-htm.js";
-import { $ } from "./page.js";
+import { $, passFocus } from "./page.js";
 import { Ring } from "./ring.js";
 import { noRequest, runCommand } from "./live-console.js";
 import { pressedOnce } from "./live-guards.js";
@@ -61,6 +61,15 @@ function isReady({ members, leader, locked }) {
 function subjectOf(name, { members, leader }) {
   if (experiments[name].role === "leader") return leader;
   return members.findLast(member => member.name !== leader && member.follows === leader).name;
+}
+
+// showExperiments brings back the list of experiments, and moves a lost focus there.
+export function showExperiments(change) {
+  change(noRequest);
+  requestAnimationFrame(() => {
+    passFocus("h1", $(".experiments h2"));
+    $(".experiments")?.scrollIntoView({ block: "nearest" });
+  });
 }
 
 // Experiments lists the experiments, each with a sketch and a button that starts it.
@@ -151,12 +160,16 @@ export function Guide({ state, change, onAct }) {
     change(latest => (latest.experiment === running ? { experiment: next } : {}));
   }
 
-  const close = () => change({ ...noRequest, experiment: null, member: null });
+  function close() {
+    change({ experiment: null, member: null });
+    showExperiments(change);
+  }
+
   const action = subject && step?.action && `${say(step.action)} ${subject}`;
 
   return html`
-    <div class="guide" tabindex="-1" ref=${guide} data-position=${position} ...${pressedOnce}>
-      <p aria-live="polite">
+    <div class="guide" data-position=${position} ...${pressedOnce}>
+      <p tabindex="-1" ref=${guide} aria-live="polite">
         ${say(subject ? text : "notReady", subject)}${" "} ${!step && html`<${Walk} id=${walk} />`}
       </p>
       ${

@@ -58,10 +58,10 @@ export function Strip({ strip, at, timeline, onTime, onPause }) {
   }
 
   return html`
-    <footer>
+    <footer class=${at ? "past" : ""}>
       <div class="transport">
         <button class="round primary" aria-label=${say(action)} onclick=${onPause}>
-          <${Icon} d=${icons[action]} stroke-width="2.2" />
+          <${Icon} d=${icons[action]} stroke-width="2.2" />${at ? say(action) : ""}
         </button>
         <span class="count"><b>${when}</b><br /><span class="quiet">${say("minute")}</span></span>
       </div>

@@ -12,8 +12,8 @@ import { html, render, useEffect, useLayoutEffect, useReducer } from "./vendor/p
 import { $, onKey, passFocus } from "./page.js";
 import { ask, poll, Refusal } from "./live-ask.js";
 import { canRecord, hasSources, isBook, messageOf, say, Walk } from "./live-parts.js";
-import { Console, noRequest } from "./live-console.js";
-import { Experiments, Guide } from "./live-experiments.js";
+import { Console } from "./live-console.js";
+import { Experiments, Guide, showExperiments } from "./live-experiments.js";
 import { Members } from "./live-members.js";
 import { RequestPath } from "./live-timeline.js";
 import { Keys } from "./live-keys.js";
@@ -151,14 +151,6 @@ async function toggleRecording(isRecording, change) {
   } catch (error) {
     change({ problem: messageOf(error) });
   }
-}
-
-function showExperiments(change) {
-  change(noRequest);
-  requestAnimationFrame(() => {
-    passFocus("h1", $(".experiments h2"));
-    $(".experiments")?.scrollIntoView({ block: "nearest" });
-  });
 }
 
 function chooseMember(member, change) {

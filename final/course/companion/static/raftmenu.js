@@ -3,12 +3,18 @@
 
 import { html, useLayoutEffect, useRef } from "./vendor/preact-htm.js";
 import { range } from "./draw.js";
+import { passFocus } from "./page.js";
 import { nameOf, ringAt } from "./raftrun.js";
 
 /**
- * An item has either a single command, or a choice of nodes with a command for each.
+ * An item has either a single command, or a choice of nodes with a command for each. A node's items
+ * change while the clock runs, so each has a key, which keeps its button from becoming another's.
  *
- * @typedef {{text: string, command?: string, choices?: {id: number, command: string}[]}} Item
+ * @typedef {object} Item
+ * @property {string} [key]
+ * @property {string} text
+ * @property {string} [command]
+ * @property {{id: number, command: string}[]} [choices]
  */
 
 // freshWrite returns a write such as "x=3", with a value that appears in no log of the run.
@@ -24,36 +30,36 @@ function nodeItems({ id, role, writing }, run, step, say) {
   const others = range(1, nodes.length).filter(other => other !== id);
 
   const items = [];
-  const add = (text, command) => items.push({ text, command });
-  const addChoice = (text, commandFor) => {
+  const add = (key, command, value) => items.push({ key, text: say(key, value), command });
+  const addChoice = (key, commandFor) => {
     const choices = others.map(other => ({ id: other, command: commandFor(other) }));
-    items.push({ text, choices });
+    items.push({ key, text: say(key), choices });
   };
 
   if (role === "down") {
-    add(say("restart"), `restart ${id}`);
-    if (cuts) add(say("heal"), "heal");
+    add("restart", `restart ${id}`);
+    if (cuts) add("heal", "heal");
     return items;
   }
 
   const write = freshWrite(run);
-  add(say("propose", write), `propose ${id} ${write}`);
-  add(say("read"), `read ${id} x`);
-  add(say("readLocal"), `read ${id} x local`);
-  if (role !== "leader") add(say("campaign"), `campaign ${id}`);
-  else if (others.length > 0) addChoice(say("transfer"), to => `transfer ${id} ${to}`);
-  add(say("compact"), `compact ${id}`);
-  if (writing) add(say("fast"), `fast ${id}`);
+  add("propose", `propose ${id} ${write}`, write);
+  add("read", `read ${id} x`);
+  add("readLocal", `read ${id} x local`);
+  if (role !== "leader") add("campaign", `campaign ${id}`);
+  else if (others.length > 0) addChoice("transfer", to => `transfer ${id} ${to}`);
+  add("compact", `compact ${id}`);
+  if (writing) add("fast", `fast ${id}`);
 
-  add(say("crash"), `crash ${id}`);
-  if (others.length > 0) add(say("isolate"), `isolate ${id}`);
+  add("crash", `crash ${id}`);
+  if (others.length > 0) add("isolate", `isolate ${id}`);
   if (others.length > 2) {
-    addChoice(say("partition"), partner => {
+    addChoice("partition", partner => {
       const rest = others.filter(other => other !== partner);
       return `partition ${id} ${partner} | ${rest.join(" ")}`;
     });
   }
-  if (cuts) add(say("heal"), "heal");
+  if (cuts) add("heal", "heal");
   return items;
 }
 
@@ -101,6 +107,7 @@ export function Menu({ menu, run, step, say, on }) {
 
   const ref = useRef();
   useLayoutEffect(() => showNextTo(ref.current, box), []);
+  useLayoutEffect(() => passFocus("body", ref.current)); // The focused item may have gone.
 
   function handleKey(event) {
     // A lecturer's remote control has no other keys, so these close the menu, and turn the slide.
@@ -117,18 +124,20 @@ export function Menu({ menu, run, step, say, on }) {
     if (event.target === ref.current) ref.current.close();
   }
 
-  function drawButton(text, command) {
+  function drawButton(text, command, key) {
     const choose = () => {
       ref.current.close();
       on.act(command);
     };
-    return html`<button class="bare" data-act=${command} onclick=${choose}>${text}</button>`;
+    return html`<button key=${key} class="bare" data-act=${command} onclick=${choose}>
+      ${text}
+    </button>`;
   }
 
-  function drawItem({ text, command, choices }) {
-    if (!choices) return drawButton(text, command);
+  function drawItem({ key, text, command, choices }) {
+    if (!choices) return drawButton(text, command, key);
     return html`
-      <div role="group" aria-label=${text}>
+      <div key=${key} role="group" aria-label=${text}>
         <span>${text}</span>
         ${choices.map(choice => drawButton(nameOf(choice.id), choice.command))}
       </div>

@@ -248,7 +248,7 @@ export function search({ index, entries, wordings }, source, input) {
   const others = looksLikeCode
     ? [names.slice(0, 2), texts.slice(0, 3), names, texts]
     : [texts.slice(0, 1), names.slice(0, 1), texts.slice(1, 10), names, texts];
-  const exact = [findFiles(all, query), findMessages(entries, query), inSections, sections];
+  const exact = [findMessages(entries, query), findFiles(all, query), inSections, sections];
   return { terms, entries: unique([...exact, ...others].flat()) };
 }
 

@@ -11,8 +11,8 @@ const prefix = /(?:[§第原书書中 ]|ch(?:apter)?|section|lesson|book)*0?/.so
 // This captures the number in queries such as "6.2.1c", "§6.2 watcher", "第6章" and "chapter 6".
 export const sectionNumber = new RegExp(`^${prefix}(${section}|${chapter})[ 章课課小节節]*`, "i");
 
-// This captures the file's name and the line in "raft.go", "raft/raft.go:911" and "raft.go第911行".
-export const fileAndLine = /[\w./@+-]*?([\w.-]+\.(?:go|proto))\b(?:[ :#L第]+(\d+)行?)?/;
+// This captures the path, the name and the line in "raft/raft.go:911" and "raft.go第911行".
+export const fileAndLine = /([\w./@+-]*?([\w.-]+\.(?:go|proto)))\b(?:[ :#L第]+(\d+)行?)?/;
 
 // findSections returns the lessons and walks within a section of the book, in order. For a
 // subsection that has no walk of its own, it returns those of the enclosing section.
@@ -29,10 +29,10 @@ export function findSections(entries, query) {
 // findFiles returns an entry for each file that the query may mean. If the file has the line, the
 // entry leads to it, and names the declaration that contains it.
 export function findFiles(entries, query) {
-  const [path, name, line] = query.match(fileAndLine) ?? [];
+  const [, path, name, line] = query.match(fileAndLine) ?? [];
   if (!path) return [];
 
-  const inFiles = entries.filter(({ file }) => `/${file}`.endsWith(`/${name.toLowerCase()}`));
+  const inFiles = entries.filter(({ file }) => endsWithPath(file, name));
   const files = [...Map.groupBy(inFiles, entry => entry.file)].map(([file, group]) => {
     const { source = [], note = [] } = Object.groupBy(group, entry => entry.kind);
     const { url, where, lines } = source[0] ?? group[0];
@@ -42,12 +42,16 @@ export function findFiles(entries, query) {
     // Without etcd's source, only the notes tell how long a file is, so the link tries any line.
     const hasLine = line > 0 && (line <= lines || note.some(entry => line <= entry.line));
     const hash = hasLine || (line > 0 && !lines) ? `#L${line}` : "";
+
+    // The query may leave out folders at the start, or have more, as in a stack trace.
+    const isSamePath = endsWithPath(file, path) || endsWithPath(path, file);
+    const folders = countShared(file, wordsOf(path)) + Number(isSamePath);
     return {
       title: hasLine ? `${file}:${line} ${symbol}` : file,
       where,
       url: url.replace(/#L\d+$|(?<=\.go|\.proto)$/, hash),
       // The folders in the query decide, then the line, and then the number of notes.
-      score: 1000 * countShared(file, wordsOf(path)) + 500 * Number(hasLine) + note.length,
+      score: 1000 * folders + 500 * Number(hasLine) + note.length,
     };
   });
   return files.sort((a, b) => b.score - a.score);
@@ -95,6 +99,9 @@ export function findMessages(entries, query) {
   );
   return matches.sort((a, b) => b.score - a.score).map(match => match.entry);
 }
+
+/** @type {(path: string, end: string) => boolean} */
+const endsWithPath = (path, end) => `/${path}`.endsWith(`/${end.toLowerCase()}`);
 
 const wordsOf = text => text.toLowerCase().match(/\w+/g) ?? [];
 
