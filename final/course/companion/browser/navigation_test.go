@@ -99,6 +99,11 @@ func TestTheFirstSearchResultIsTheRightOne(t *testing.T) {
 			{"rpc error: code = Unavailable desc = etcdserver: no leader", "etcdserver: no leader"},
 			{"publish error: etcdserver: request timed out", "failed to publish local member"},
 			{`{"level":"warn","caller":"etcdserver/util.go:170","msg":"apply request took too long"}`, "took too long"},
+			{`{"msg":"prober detected unhealthy status","error":"dial tcp 10.0.0.2:2380: connect: connection refused"}`, "prober"},
+			{"W | rafthttp: health check for peer 3ea8 could not connect: dial tcp 10.0.0.2:2380: connect: connection refused", "prober"},
+			{`W | etcdserver: range request with result "error:etcdserver: request timed out" took too long (7s) to execute`, "took too long"},
+			{`{"msg":"leadership transfer failed","error":"etcdserver: request timed out"}`, "request timed out, sometimes"},
+			{`{"caller":"rafthttp/stream.go:436","msg":"lost TCP streaming connection with remote peer"}`, "a broken connection"},
 		},
 		"zh-TW": {
 			{"租约", "租約"},

@@ -83,18 +83,25 @@ export function findNames(entries, query) {
 
 /**
  * findMessages returns the answers and questions that quote an error message in the query. Only the
- * part after a message's last colon has to be there, because readers add and omit prefixes.
+ * part after a message's last colon has to be there, because readers add and omit prefixes. In a
+ * message, "…" stands for any text.
  * @param {{kind: string, quoted?: string[]}[]} entries
  * @param {string} query
  */
 export function findMessages(entries, query) {
-  const words = wordsOf(query);
+  const phraseOf = text => wordsOf(text).join(" ").replaceAll(" the ", " ");
+  const line = phraseOf(query);
+  const isQuoted = text => text.split("…").every(piece => line.includes(phraseOf(piece)));
+
   const matches = entries.flatMap(entry =>
     (entry.quoted ?? []).flatMap(message => {
-      const ending = wordsOf(message.split(": ").at(-1));
-      const isQuoted = ending.length > 1 && words.join(" ").includes(ending.join(" "));
-      const score = 2 * countShared(message, words) + Number(entry.kind === "answer");
-      return isQuoted ? { entry, score } : [];
+      const ending = message.split(": ").at(-1);
+      if (wordsOf(ending).length < 2 || !isQuoted(ending)) return [];
+
+      // A line of a log may also cite an error, which ends like some other message.
+      const isWhole = isQuoted(message.replace(/^.(\w+: )+/, ""));
+      const shared = countShared(line, wordsOf(message));
+      return { entry, score: 100 * Number(isWhole) + 2 * shared + Number(entry.kind === "answer") };
     }),
   );
   return matches.sort((a, b) => b.score - a.score).map(match => match.entry);
