@@ -141,7 +141,7 @@ func (c *leaseChanges) record(entries []raftpb.Entry, applied uint64) {
 func (s *EtcdServer) LeaseTimeToLive(ctx context.Context,
 	r *pb.LeaseTimeToLiveRequest) (*pb.LeaseTimeToLiveResponse, error) {
 	// A deposed leader first waits in vain for a quorum, and then forwards the request. One timeout covers both.
-	lookup, cancel := context.WithTimeout(ctx, s.Cfg.ReqTimeout())
+	lookup, cancel := context.WithTimeoutCause(ctx, s.Cfg.ReqTimeout(), ErrTimeout)
 	defer cancel()
 	resp, err := onLeader(
 		func() (*pb.LeaseTimeToLiveResponse, error) { return s.TimeToLiveHere(lookup, r) },
@@ -266,7 +266,7 @@ func (s *EtcdServer) catchUpTo(ctx context.Context, index uint64) error {
 	case <-limit.C:
 		return ErrTimeoutWaitAppliedIndex
 	case <-ctx.Done():
-		return ctx.Err()
+		return context.Cause(ctx)
 	case <-s.ctx.Done():
 		return ErrStopped
 	}

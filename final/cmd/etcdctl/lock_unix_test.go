@@ -47,6 +47,8 @@ func TestSignalsDoNotEndALockWhileItsProgramRuns(t *testing.T) {
 				"--endpoints", member, "lock", launcher, "--", os.Args[0], "wait-for-file", done)
 			stdout, err := cmd.StdoutPipe()
 			require.NoError(t, err)
+			cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // so that a failed test also ends the program
+			cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 			require.NoError(t, cmd.Start())
 			greeting, err := bufio.NewReader(stdout).ReadString('\n')
 			require.NoError(t, err)

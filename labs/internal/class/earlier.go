@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/labs/internal/course"
 	"insideetcd/labs/internal/report"
 	"insideetcd/labs/internal/texts"
@@ -43,23 +44,26 @@ func (c Class) checkLosses(table Table, dir string) error {
 	return texts.Errorf(texts.OutputHasMorePoints, c.Earlier.File, strings.Join(losses, "\n\n"))
 }
 
-// showChanges prints the old and the new points of each student whose earlier points have changed. This is the only
-// trace of an edit that keeps a row's sum right, because such a row looks like any earlier result.
+// showChanges prints the old and the new points of each student whose earlier points have changed, and the earlier
+// points that it cannot compare. This is the only trace of an edit that keeps a row's sum right, because such a row
+// looks like any earlier result.
 func (c Class) showChanges(table Table) {
-	var changes string
+	var changes []string
 	for _, student := range c.Students {
 		before, after := c.Earlier.Points[student], table.pointsOf(student)
 		if before != "" && before != after {
-			changes += fmt.Sprintf("\n  %s  %s -> %s", student, before, after)
+			changes = append(changes, fmt.Sprintf("\n  %s  %s -> %s", student, before, after))
 		}
 	}
-	if changes != "" {
-		fmt.Fprintf(c.Progress, "\n%s\n", texts.Page(c.say(texts.ChangedPoints, c.Earlier.File, changes)))
+
+	show := func(text lang.Text, list []string, separator string) {
+		if list != nil {
+			fmt.Fprintf(c.Progress, "\n%s\n", texts.Page(c.say(text, c.Earlier.File, strings.Join(list, separator))))
+		}
 	}
-	if c.Earlier.Strangers != nil {
-		dropped := c.say(texts.DroppedIDs, c.Earlier.File, strings.Join(c.Earlier.Strangers, " "))
-		fmt.Fprintf(c.Progress, "\n%s\n", texts.Page(dropped))
-	}
+	show(texts.ChangedPoints, changes, "")
+	show(texts.DroppedIDs, c.Earlier.Strangers, " ")
+	show(texts.DamagedIDs, c.Earlier.Damaged, " ")
 }
 
 // pointsOf returns the points that count for a student. They are those of the best row, unless a row is held.

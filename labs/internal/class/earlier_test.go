@@ -102,6 +102,7 @@ func TestATableThatCannotBeCheckedIsNotReplaced(t *testing.T) {
 		"name,student,points,tasks,file,notes\nAnn,ann,80,80,a.zip,\n":  "Columns have been added or moved",
 		"student,points,tasks,file,notes,appeal\nann,80,80,a.zip,,97\n": "Columns have been added or moved",
 		heading + "bob,80,50,30,b.zip,a \"note\nann,97,50,30,a.zip,\n":  "line 2: A quotation mark",
+		"student,points (final),tasks,file\nx,80,80,earns no points\n":  "most of its students are not in",
 		"student;points;tasks;file;notes\nx;80;80;x.zip;\ny;70;70;;\n":  "most of its students are not in",
 		"name,student,points,tasks,file,notes\nXavier,x,80,80,x.zip,\n": "most of its students are not in",
 	} {
@@ -139,4 +140,11 @@ func TestChangedPointsAreShown(t *testing.T) {
 	said, refused := gradeOver(t, earlier, "ann", "bob", "cy", "007")
 	require.False(t, refused, said)
 	require.Contains(t, said, "2A.csv: ann 97 -> 40 007 ? -> 40 If you had corrected")
+}
+
+// The spreadsheet in which the teacher has edited the row of 007 has also dropped the zeros.
+func TestTheEarlierPointsOfADamagedIDAreShown(t *testing.T) {
+	said, refused := gradeOver(t, heading+"7,97,67,30,007,\n", "007", "stranger")
+	require.False(t, refused, said)
+	require.Contains(t, said, "not compared with the new ones: 7 (97)")
 }

@@ -22,7 +22,8 @@ type table struct {
 // readTable reads a file, and reports whether it is one of grading's tables, in any language and with any separator.
 func readTable(file string, class roster) (t table, ok bool) {
 	rows, err := readRows(file, class)
-	t = table{sheet: newSheet(rows, findHeadings(rows, 0)), points: 1, err: err}
+	top := slices.IndexFunc(rows, func(r row) bool { return r.idHeadings() != nil || r.has(pointsHeading) })
+	t = table{sheet: newSheet(rows, top), points: 1, err: err}
 	if t.beginsAsWritten() {
 		return t, true
 	}
@@ -92,26 +93,40 @@ func (r row) addsUp(end int) bool {
 	return ok && points == sum
 }
 
-// strangers returns [Results.Strangers]. It also reports whether the table is another class's, which means that it has
-// points, and fewer than half of its IDs are in the class list.
-func (t table) strangers(class roster) (ids []string, isForAnotherClass bool) {
+// isForAnotherClass reports whether the table has points, and fewer than half of its IDs are in the class list.
+func (t table) isForAnotherClass(class roster) bool {
 	known, unknown, hasPoints := 0, 0, false
 	for _, r := range t.rows {
 		_, hasMark := parseMark(r.cell(t.points))
 		hasPoints = hasPoints || hasMark
 
 		id := r.cell(t.id)
-		switch {
-		case class.has(id) || class.isDamaged(id):
+		if class.has(id) || class.isDamaged(id) {
 			known++
-		case id != "":
+		} else if id != "" {
 			unknown++
-			if hasMark {
-				ids = append(ids, fmt.Sprintf("%s (%s)", id, r.cell(t.points)))
-			}
 		}
 	}
-	return ids, hasPoints && known < unknown
+	return hasPoints && known < unknown
+}
+
+// unmatched lists the IDs that have points but match no student, each with its points, as in "b01 (85)". It keeps
+// apart those that a spreadsheet has damaged.
+func (t table) unmatched(class roster) (strangers, damaged []string) {
+	for _, r := range t.rows {
+		id, points := r.cell(t.id), r.cell(t.points)
+		if _, hasMark := parseMark(points); !hasMark || id == "" || class.has(id) {
+			continue
+		}
+
+		entry := fmt.Sprintf("%s (%s)", id, points)
+		if class.isDamaged(id) {
+			damaged = append(damaged, entry)
+		} else {
+			strangers = append(strangers, entry)
+		}
+	}
+	return strangers, damaged
 }
 
 // Results describes a file of points that grading is about to replace. The zero value stands for no file.
@@ -123,6 +138,7 @@ type Results struct {
 
 	// The remaining fields are set only if the file is one of grading's tables.
 	Strangers []string // the IDs that are not in the class list but have points, as in "b01 (85)"
+	Damaged   []string // the same for the class's IDs that a spreadsheet has damaged
 	Edits     error    // describes what the teacher has changed by hand, or is nil
 }
 
@@ -146,10 +162,10 @@ func ReadResults(file, classFile string) (Results, error) {
 	if !ok {
 		return results, nil
 	}
-	strangers, isForAnotherClass := t.strangers(class)
-	if isForAnotherClass {
+	if t.isForAnotherClass(class) {
 		return Results{}, texts.Errorf(texts.OutputIsForAnotherClass, file, classFile)
 	}
-	results.Strangers, results.Edits = strangers, t.edits()
+	results.Strangers, results.Damaged = t.unmatched(class)
+	results.Edits = t.edits()
 	return results, t.err
 }

@@ -68,6 +68,10 @@ var (
 		EN: "These IDs had points in %s, and have lost their rows because they are no longer in the class list: %s\nIf you have corrected one of them, compare its points with those of the new ID.",
 		ZH: "這些學號在%s裡原本有分數，因為已經不在名單裡，新的結果中不再有它們：%s\n如果其中有更正過的學號，就和新學號的分數核對一下。",
 	}
+	DamagedIDs = lang.Text{
+		EN: "A spreadsheet had turned these IDs in %s into numbers, so their earlier points were not compared with the new ones: %s\nIf you had corrected one of them by hand, enter it in decisions.csv.",
+		ZH: "%s裡的這些學號曾被Excel或WPS當成了數字，所以沒有和新的分數比較，原來的分數是：%s\n如果其中有你手工改過的分數，就把它寫進decisions.csv。",
+	}
 	ChangedPoints = lang.Text{
 		EN: "These points differ from the earlier ones in %s:%s\nIf you had corrected one of them by hand, enter it in decisions.csv, which grading never changes.",
 		ZH: "這些分數和%s裡原來的不同：%s\n如果其中有你手工改過的分數，就把它寫進decisions.csv，評分不會改動那個檔案。",

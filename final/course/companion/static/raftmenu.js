@@ -116,7 +116,7 @@ export function Menu({ menu, run, step, say, on }) {
     const direction = arrowDirections[event.key];
     if (!direction) return;
     const buttons = [...ref.current.querySelectorAll("button")];
-    const next = buttons.indexOf(document.activeElement) + direction;
+    const next = Math.max(-1, buttons.indexOf(document.activeElement) + direction);
     buttons.at(next % buttons.length).focus();
   }
 
