@@ -288,15 +288,14 @@ func theURLRestoresTheView(t *testing.T, b *liveTab) {
 // theFirstScreenSaysThatItShowsThePast pauses the page, also in windows whose strip is below the fold. The way back
 // must be in view, and must cover neither the heading nor the command line.
 func theFirstScreenSaysThatItShowsThePast(t *testing.T, b *liveTab) {
-	const covered = `(box => $$("h1, main > header > *, .console form").filter(e => {
+	const covered = `(box => $$("main > header :is(h1, a, button), .console form").filter(e => {
 		const text = new Range();
 		text.selectNodeContents(e);
 		return [...text.getClientRects()].some(other =>
-			other.left < box.right && box.left < other.right && other.top < box.bottom && box.top < other.bottom) &&
-			!e.matches("div");
+			other.left < box.right && box.left < other.right && other.top < box.bottom && box.top < other.bottom);
 	}).map(e => e.textContent))($(".transport").getBoundingClientRect())`
 
-	for _, size := range [][2]int64{{1440, 900}, {1366, 625}, {1280, 585}, {390, 844}, {360, 640}} {
+	for _, size := range [][2]int64{{1440, 900}, {1366, 625}, {1280, 585}, {900, 1000}, {844, 340}, {390, 844}, {360, 640}} {
 		b.resize(size[0], size[1])
 		b.open("/en/live")
 		b.waitFor(`$("[data-role=leader]")`)
