@@ -79,6 +79,10 @@ var timedCalls = []timedCall{
 	{"ask for a lease's time to live", 0, func(ctx context.Context, c *grpc.ClientConn) error {
 		return errorOf(stub.NewLeaseClient(c).LeaseTimeToLive(ctx, &pb.LeaseTimeToLiveRequest{ID: 1}))
 	}},
+	// This is the one exception, because etcd needs none. See LEASE-LEADER in final/DIFFERS.md.
+	{"learn that a lease does not exist", 1, func(ctx context.Context, c *grpc.ClientConn) error {
+		return errorOf(stub.NewLeaseClient(c).LeaseTimeToLive(ctx, &pb.LeaseTimeToLiveRequest{ID: 2}))
+	}},
 	{"list the leases", 0, func(ctx context.Context, c *grpc.ClientConn) error {
 		return errorOf(stub.NewLeaseClient(c).LeaseLeases(ctx, &pb.LeaseLeasesRequest{}))
 	}},
@@ -103,6 +107,9 @@ func TestCallsNeedNoMoreRoundTripsThanInEtcd(t *testing.T) {
 	const roundTrip = 70 * time.Millisecond // the calls overlap with the heartbeats in every possible way
 	inCluster(t, roundTrip, 0, func(t *testing.T, c *cluster) {
 		root := newAccounts(t, c).ctx()
+		_, err := stub.NewLeaseClient(c.leader()).LeaseGrant(root, &pb.LeaseGrantRequest{ID: 1, TTL: 100})
+		require.NoError(t, err)
+
 		for range 10 {
 			for _, call := range timedCalls {
 				start := time.Now()
