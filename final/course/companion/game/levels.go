@@ -245,7 +245,7 @@ var Levels = []Level{
 		Bug:      "ch02-vote-forgotten-at-restart",
 		Lesson:   "2.1",
 		Setup:    agreed(3),
-		Verbs:    "write timer crash talk vote",
+		Verbs:    "write timer crash talk vote", // in this order, the buttons fit two rows on a phone
 		Writes:   1,
 		Solution: "timer2-timer3-vote12-crash1-vote13-write2-talk12",
 

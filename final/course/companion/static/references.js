@@ -98,7 +98,8 @@ export function findMessages(entries, query) {
       const ending = message.split(": ").at(-1);
       if (wordsOf(ending).length < 2 || !isQuoted(ending)) return [];
 
-      // A line of a log may also cite an error, which ends like some other message.
+      // A log line may cite an error that ends like another message, so prefer a whole message. Only
+      // its opening quote and prefixes such as "etcdserver: " may be missing.
       const isWhole = isQuoted(message.replace(/^.(\w+: )+/, ""));
       const shared = countShared(line, wordsOf(message));
       return { entry, score: 100 * Number(isWhole) + 2 * shared + Number(entry.kind === "answer") };
