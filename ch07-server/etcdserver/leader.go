@@ -273,6 +273,7 @@ const confirmationPrefix = "leadership"
 // It sends a ReadIndex request of its own, because the read loop also waits for entries to be applied.
 // On a slow disk, that can take longer than a confirmation is valid.
 func (d *duties) ConfirmLeadership(ctx context.Context) error {
+	began := time.Now()
 	s, id := d.server, d.server.callers.ids.Next()
 	request := binary.BigEndian.AppendUint64([]byte(confirmationPrefix), id)
 	ask := func() error { return s.r.ReadIndex(ctx, request) }
@@ -282,7 +283,27 @@ func (d *duties) ConfirmLeadership(ctx context.Context) error {
 	if !d.leads() { // a ReadIndex round also succeeds on a follower
 		return lease.ErrNotPrimary
 	}
+
+	s.r.leaderMu.Lock()
+	defer s.r.leaderMu.Unlock()
+	s.r.confirmedAt = began
 	return nil
+}
+
+// mayHaveSuccessor reports whether another member could have been elected since this leader was last
+// confirmed. It relies on the members' clocks (see LEASE-LEADER in final/DIFFERS.md).
+func (r *raftNode) mayHaveSuccessor() bool {
+	r.leaderMu.Lock()
+	defer r.leaderMu.Unlock()
+	timeout := r.cfg.ElectionTimeout()
+
+	// The target of a transfer campaigns as soon as MsgTimeoutNow arrives, even if the leader has given
+	// up by then. The second election timeout allows for a message that is delayed.
+	transferring := time.Since(r.timeoutNowAt) < 2*timeout
+
+	// Any other election needs a majority that has not heard from the leader for an election timeout.
+	// Followers count ticks, and the first tick may come right after the confirmation.
+	return transferring || time.Since(r.confirmedAt) >= timeout-r.cfg.tick()
 }
 
 // checkpointLeases proposes an entry that holds the remaining TTLs of leases, and waits until this

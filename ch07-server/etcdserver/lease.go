@@ -3,6 +3,7 @@ package etcdserver
 import (
 	"cmp"
 	"context"
+	"errors"
 	"sync"
 	"time"
 
@@ -74,7 +75,28 @@ func (s *EtcdServer) RenewHere(ctx context.Context, id lease.ID) (ttl int64, err
 		s.duties.revokeNow(id)
 	}
 	s.Cfg.Hop.AtCall(ctx, hop.Renewed, 0)
-	return s.machine.Lessor().Renew(ctx, id)
+
+	term := s.Term()
+	ttl, err = s.machine.Lessor().Renew(ctx, id)
+	if errors.Is(err, lease.ErrLeaseNotFound) && !s.stillLeads(ctx, term) {
+		return -1, lease.ErrNotPrimary // a successor may have granted the lease
+	}
+	return ttl, err
+}
+
+// stillLeads reports whether this member is still the leader of the given term. It asks a quorum only if
+// there may be a successor. A stream renews one lease at a time, so if every missing lease cost a round
+// trip, the client's other leases could expire.
+func (s *EtcdServer) stillLeads(ctx context.Context, term uint64) bool {
+	if s.r.mayHaveSuccessor() {
+		// A stream has no deadline, and ConfirmLeadership does not return if this member merely steps down.
+		ctx, cancel := context.WithTimeout(ctx, s.Cfg.ElectionTimeout())
+		defer cancel()
+		if s.duties.ConfirmLeadership(ctx) != nil {
+			return false
+		}
+	}
+	return s.Term() == term
 }
 
 // indexForLease returns the index that this leader has to apply before it renews or expires a lease. The

@@ -3,6 +3,7 @@ package etcdserver
 import (
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
@@ -246,5 +247,116 @@ func TestWithoutAQuorumTheLookupOfALeaseTakesOneTimeout(t *testing.T) {
 		require.ErrorIs(t, err, ErrNoLeader)
 		require.Equal(t, leader.Cfg.ReqTimeout(), time.Since(start))
 		c.heal(leader)
+	})
+}
+
+// afterARenewal runs fn on three members whose leader has just confirmed its leadership, in order to renew lease 6.
+// The members' clocks tick together, and the next tick is a millisecond away.
+func afterARenewal(t *testing.T, fn func(t *testing.T, c *testCluster, leader *EtcdServer, followers []*EtcdServer)) {
+	withPreVote := func(cfg ServerConfig) ServerConfig { // so that a member's return causes no election
+		cfg.PreVote = true
+		return cfg
+	}
+	inClusterOf(t, 3, withPreVote, func(t *testing.T, c *testCluster, members []*EtcdServer) {
+		leader, followers := leaderOf(members)
+		grant(t, leader, 6, 600)
+		tick := leader.Cfg.tick()
+		time.Sleep(time.Until(time.Now().Truncate(tick).Add(2*tick - time.Millisecond)))
+
+		_, err := leader.LeaseRenew(t.Context(), 6)
+		require.NoError(t, err)
+		synctest.Wait()
+		fn(t, c, leader, followers)
+	})
+}
+
+// transferUnheard makes the leader transfer its leadership to the first follower, and cuts the leader off before it
+// can learn the result.
+func transferUnheard(t *testing.T, c *testCluster, leader *EtcdServer, followers []*EtcdServer) {
+	for _, s := range followers {
+		c.network.SetCut(s.Cfg.Name, leader.Cfg.Name, true)
+	}
+	leader.r.TransferLeadership(t.Context(), uint64(leader.ID()), uint64(followers[0].ID()))
+	time.Sleep(10 * time.Millisecond)
+	c.cut(leader)
+	require.Equal(t, followers[0].ID(), followers[0].Leader())
+}
+
+// requireRenewalReachesSuccessor grants a lease at the successor, and renews it at the old leader, which is cut off
+// for three more seconds. A client that was told that its lease does not exist would stop renewing it.
+func requireRenewalReachesSuccessor(t *testing.T, c *testCluster, old, successor *EtcdServer) {
+	t.Helper()
+	grant(t, successor, 7, 600)
+	require.Equal(t, old.ID(), old.Leader())
+
+	start := time.Now()
+	_, err := old.LeaseRenew(t.Context(), 6)
+	require.NoError(t, err)
+	require.Zero(t, time.Since(start), "the last confirmation still covers a lease that exists")
+
+	healing := time.AfterFunc(3*time.Second, func() { c.heal(old) })
+	defer healing.Stop()
+	ttl, err := old.LeaseRenew(t.Context(), 7)
+	require.NoError(t, err)
+	require.EqualValues(t, 600, ttl)
+}
+
+// The target of a transfer does not wait for an election timeout, so even the newest confirmation proves nothing.
+func TestARenewalFindsALeaseThatWasGrantedAfterATransfer(t *testing.T) {
+	for _, pause := range []time.Duration{0, 400 * time.Millisecond, 800 * time.Millisecond} {
+		t.Run(pause.String(), func(t *testing.T) {
+			afterARenewal(t, func(t *testing.T, c *testCluster, old *EtcdServer, followers []*EtcdServer) {
+				transferUnheard(t, c, old, followers)
+				time.Sleep(pause)
+				requireRenewalReachesSuccessor(t, c, old, followers[0])
+			})
+		})
+	}
+}
+
+// A follower counts ticks. If the first one comes right after it has last heard from the leader, it can be elected
+// almost a whole tick before an election timeout has passed.
+func TestARenewalFindsALeaseThatWasGrantedAfterAnEarlyElection(t *testing.T) {
+	afterARenewal(t, func(t *testing.T, c *testCluster, old *EtcdServer, followers []*EtcdServer) {
+		c.cut(old)
+		time.Sleep(old.Cfg.ElectionTimeout() - old.Cfg.tick() + 2*time.Millisecond)
+
+		// Each follower chooses its timeout at random. Unless one has won already, act out the shortest timeout.
+		if successor, _ := leaderOf(followers); successor == nil {
+			require.NoError(t, followers[0].r.Campaign(t.Context()))
+		}
+		time.Sleep(10 * time.Millisecond)
+
+		successor, _ := leaderOf(followers)
+		require.NotNil(t, successor)
+		requireRenewalReachesSuccessor(t, c, old, successor)
+	})
+}
+
+// A stream of renewals has no deadline, and a leader that is cut off never learns of a successor. It must respond
+// anyway, so that the client can try another member.
+func TestALeaderThatIsCutOffRespondsToARenewalWithoutADeadline(t *testing.T) {
+	afterARenewal(t, func(t *testing.T, c *testCluster, old *EtcdServer, followers []*EtcdServer) {
+		transferUnheard(t, c, old, followers)
+		defer c.heal(old)
+		start := time.Now()
+
+		var renewals sync.WaitGroup
+		renewals.Go(func() { // This is the call for a renewal that another member has forwarded.
+			_, err := old.RenewHere(t.Context(), 7)
+			assert.ErrorIs(t, err, lease.ErrNotPrimary)
+			assert.Equal(t, old.Cfg.ElectionTimeout(), time.Since(start))
+		})
+		renewals.Go(func() {
+			_, err := old.LeaseRenew(t.Context(), 7)
+			assert.ErrorIs(t, err, ErrNoLeader)
+		})
+
+		// If the leader is still in office after the first confirmation has failed, it tries a second one.
+		limit := 2*old.Cfg.ElectionTimeout() + leaderRetry + old.Cfg.ReqTimeout()
+		stopping := time.AfterFunc(2*limit, old.Stop)
+		defer stopping.Stop()
+		renewals.Wait()
+		require.LessOrEqual(t, time.Since(start), limit)
 	})
 }

@@ -95,6 +95,8 @@ type raftNode struct {
 	leaderMu      sync.Mutex
 	leaderChanged chan struct{} // closed and replaced whenever this member learns of a leader
 	electedAt     time.Time     // when this member last became the leader
+	confirmedAt   time.Time     // when the last successful call of duties.ConfirmLeadership began
+	timeoutNowAt  time.Time     // when this member last sent MsgTimeoutNow
 
 	// contradicted receives the details if the Raft node stops because the leader contradicts this
 	// member's log. The channel is read by stopOnPeerError.
@@ -372,6 +374,11 @@ func (r *raftNode) send(messages []raftpb.Message) {
 	for i := range messages {
 		if commit := messages[i].Commit; commit > r.sentCommitIndex.Load() {
 			r.sentCommitIndex.Store(commit)
+		}
+		if messages[i].Type == raftpb.MsgTimeoutNow {
+			r.leaderMu.Lock()
+			r.timeoutNowAt = time.Now()
+			r.leaderMu.Unlock()
 		}
 		// An early Ready has no Entries, so report has not seen the entries in its messages.
 		r.leaseChanges.record(messages[i].Entries, r.applied.index.Load())

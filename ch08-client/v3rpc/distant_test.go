@@ -3,6 +3,7 @@ package v3rpc
 import (
 	"context"
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	"google.golang.org/grpc"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
+	"insideetcd/ch07-server/etcdserver"
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
@@ -47,6 +49,40 @@ func TestRegression_A7_OneStreamKeepsHundredsOfLeasesAlive(t *testing.T) {
 				require.EqualValues(t, ttl, renewed.TTL, "A7: lease %d expired while it waited for its turn", id+1)
 			}
 		}
+	})
+}
+
+// A stream renews one lease at a time, so if each missing lease cost a round trip, the client's other leases could
+// expire. Only a recent leadership transfer justifies that cost. See LEASE-LEADER in final/DIFFERS.md.
+func TestRenewalsOfMissingLeasesShareARoundTrip(t *testing.T) {
+	const roundTrip = 10 * time.Millisecond
+	inCluster(t, roundTrip, 0, func(t *testing.T, c *cluster) {
+		stream, err := stub.NewLeaseClient(c.leader()).LeaseKeepAlive(t.Context())
+		require.NoError(t, err)
+		roundTripsFor100 := func() float64 {
+			start := time.Now()
+			for id := range int64(100) {
+				require.NoError(t, stream.Send(&pb.LeaseKeepAliveRequest{ID: id + 1}))
+				resp, err := stream.Recv()
+				require.NoError(t, err)
+				require.Zero(t, resp.TTL)
+			}
+			return float64(time.Since(start)) / float64(roundTrip)
+		}
+
+		time.Sleep(time.Second)
+		assert.InDelta(t, 1, roundTripsFor100(), 0.1, "in a healthy cluster")
+
+		// The target has the whole log, so the leader tells it to campaign, but that message never arrives.
+		leader, target := c.members[slices.Index(c.conns, c.leader())], c.members[c.late]
+		c.network.Cut(target.Cfg.Name)
+		ctx, cancel := context.WithTimeout(t.Context(), roundTrip)
+		defer cancel()
+		require.ErrorIs(t, leader.MoveLeader(ctx, target.ID()), etcdserver.ErrTimeoutLeaderTransfer)
+		assert.InDelta(t, 100, roundTripsFor100(), 1.1, "during the transfer")
+
+		time.Sleep(time.Minute)
+		assert.InDelta(t, 1, roundTripsFor100(), 0.1, "a minute after the transfer has failed")
 	})
 }
 
