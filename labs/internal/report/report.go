@@ -123,10 +123,20 @@ func Text(w io.Writer, r Report, in lang.Language) error {
 
 	fmt.Fprintf(&b, "\n"+texts.Points.In(in)+"\n", r.Points(), r.Max(), r.Took.Round(100*time.Millisecond))
 	for _, text := range slices.Concat(r.Notes, reasons) {
-		fmt.Fprintln(&b, texts.Page(Printable(text)))
+		fmt.Fprintln(&b, page(text))
 	}
 	_, err := io.WriteString(w, b.String())
 	return err
+}
+
+// command matches a command that is in backquotes, or that ends a line.
+var command = regexp.MustCompile("go run [^`\n]*")
+
+// page makes text printable and wraps it, but never inside a command, so that a student can copy the command.
+func page(text string) string {
+	const glue = "\ue000" // is not printable, so the text cannot contain it
+	glued := command.ReplaceAllStringFunc(Printable(text), strings.NewReplacer(" ", glue).Replace)
+	return strings.ReplaceAll(texts.Page(glued), glue, " ")
 }
 
 var controls = regexp.MustCompile(`[^\PC\n\t]`)

@@ -4,10 +4,13 @@ import (
 	"bytes"
 	"encoding/csv"
 	"encoding/json"
+	"fmt"
+	"strings"
 	"testing"
 	"time"
 
 	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/labs/internal/texts"
 
 	"github.com/stretchr/testify/require"
 )
@@ -95,5 +98,21 @@ func TestNoCellIsAFormula(t *testing.T) {
 		var out bytes.Buffer
 		require.NoError(t, CSV(&out, Report{Student: student}))
 		require.Contains(t, out.String(), ","+cell+",")
+	}
+}
+
+func TestACommandIsNeverSplit(t *testing.T) {
+	const test = "TestARecordThatLacksASectorIsTorn"
+	for _, in := range lang.All {
+		for indent := range 40 {
+			filler := strings.Repeat("x", indent)
+			notes := []string{filler + fmt.Sprintf(texts.RunItAgain.In(in), test), filler + texts.PackAgain.In(in)}
+
+			var out strings.Builder
+			require.NoError(t, Text(&out, Report{Notes: notes}, in))
+			require.Contains(t, out.String(), "go run ./labs check -run "+test+"\n")
+			require.Contains(t, out.String(), "`go run ./labs check`")
+			require.Contains(t, out.String(), "`go run ./labs pack`")
+		}
 	}
 }
