@@ -66,8 +66,9 @@ func (c Class) say(text lang.Text, args ...any) string {
 	return fmt.Sprintf(text.In(c.In), args...)
 }
 
-// Grade grades the submissions in dir, each of which is a directory or a zip file. It refuses to begin if that
-// would lose earlier points. If ctx is canceled, it returns an error, and saves no result that ends after that.
+// Grade grades the submissions in dir, each of which is a directory or a zip file. It returns an error if the new
+// results would lose earlier points, but the journal keeps their reports. If ctx is canceled, it returns an error, and
+// saves no result that ends after that.
 func (c Class) Grade(ctx context.Context, dir string) (Table, error) {
 	table, err := c.collect(dir)
 	if err != nil {
@@ -78,9 +79,6 @@ func (c Class) Grade(ctx context.Context, dir string) (Table, error) {
 		if note := cmp.Or(row.Problem, row.doubt); note != "" {
 			fmt.Fprintf(c.Progress, "%s  %s\n", report.Printable(row.name()), note)
 		}
-	}
-	if err := c.checkLosses(table, dir); err != nil {
-		return nil, err
 	}
 
 	if err := c.gradeAll(ctx, dir, table.graded()); err != nil {
@@ -96,7 +94,10 @@ func (c Class) Grade(ctx context.Context, dir string) (Table, error) {
 			fmt.Fprintf(c.Progress, "\n%s\n", report.Printable(row.name()+"\n"+texts.Page(note)))
 		}
 	}
-	c.showChanges(table)
+
+	if err := c.checkLosses(table, dir); err != nil {
+		return nil, err
+	}
 	return table, nil
 }
 

@@ -1,11 +1,11 @@
 package class
 
 import (
+	"cmp"
 	"fmt"
-	"strconv"
+	"math"
 	"strings"
 
-	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/labs/internal/course"
 	"insideetcd/labs/internal/report"
 	"insideetcd/labs/internal/texts"
@@ -13,70 +13,105 @@ import (
 
 // This file compares a grading with the earlier results that it replaces.
 
-// checkLosses returns an error if grading the submissions in table, which are in dir, would lose earlier points. The
-// error lists all such losses, because its last remedy is to delete the earlier results, which ends these checks.
+// checkLosses returns an error if replacing the earlier results with table would lose points. The submissions are in
+// dir. The last remedy is to delete the earlier results, so checkLosses shows every change, also if it refuses.
 func (c Class) checkLosses(table Table, dir string) error {
+	lower, other := c.changes(table)
+	if other != "" {
+		// This is the only trace of an edit that lowered both a total and its parts.
+		c.show(c.say(texts.ChangedPoints, c.Earlier.File, other))
+	}
+
 	var missing []string
 	var unowned string
 	for _, row := range table {
+		_, hadPoints := c.Earlier.Points[row.Student]
 		if row.Student == "" {
 			unowned += "\n  " + report.Printable(row.File)
-		} else if row.File == "" && c.Earlier.Points[row.Student] != "" {
+		} else if row.File == "" && hadPoints {
 			missing = append(missing, row.Student)
 		}
 	}
 
 	var losses []string
-	if c.Earlier.Edits != nil {
-		losses = append(losses, texts.Of(c.Earlier.Edits, c.In)+"\n"+c.say(texts.KeepEdits, c.Subject.ID()))
+	if lower != "" {
+		losses = append(losses, c.say(texts.LowerPoints, lower))
 	}
-	// A file's name changes when it is downloaded again, so any file without an owner may be a stranger's.
-	if c.Earlier.Strangers != nil && unowned != "" {
-		losses = append(losses, c.say(texts.LostOwners, strings.Join(c.Earlier.Strangers, " "), dir, unowned))
+	if c.Earlier.Strangers != nil {
+		// A file's name changes when it is downloaded again, so any file without an owner may be a stranger's.
+		dropped := c.say(texts.DroppedIDs, c.Earlier.File, strings.Join(c.Earlier.Strangers, " "))
+		if unowned != "" {
+			losses = append(losses, dropped)
+		} else {
+			c.show(dropped)
+		}
 	}
-	if missing != nil {
-		losses = append(losses, c.say(texts.LostSubmissions, dir, strings.Join(missing, " ")))
+	for _, rows := range []error{c.Earlier.Edits, c.Earlier.Damaged} {
+		if rows != nil {
+			losses = append(losses, texts.Of(rows, c.In))
+		}
 	}
 
-	if losses == nil {
+	if losses == nil && missing == nil {
 		return nil
 	}
-	return texts.Errorf(texts.OutputHasMorePoints, c.Earlier.File, strings.Join(losses, "\n\n"))
+	paragraphs := append(losses, c.remedies(dir, missing, unowned)...)
+	return texts.Errorf(texts.OutputHasMorePoints, c.Earlier.File, strings.Join(paragraphs, "\n\n"))
 }
 
-// showChanges prints the old and the new points of each student whose earlier points have changed, and the earlier
-// points that it cannot compare. This is the only trace of an edit that keeps a row's sum right, because such a row
-// looks like any earlier result.
-func (c Class) showChanges(table Table) {
-	var changes []string
+// remedies returns what the teacher should try before deleting the earlier results, in that order. It is given the
+// students who no longer have a submission in dir, and the list of the files there that have no owner.
+func (c Class) remedies(dir string, missing []string, unowned string) []string {
+	remedies := []string{c.say(texts.KeepEdits, c.Subject.ID()), c.say(texts.CheckInbox, dir)}
+	if missing != nil {
+		remedies = append(remedies, c.say(texts.LostSubmissions, dir, strings.Join(missing, " ")))
+	}
+	if missing != nil && unowned != "" {
+		remedies = append(remedies, c.say(texts.CheckClassList))
+	}
+	if unowned != "" {
+		remedies = append(remedies, c.say(texts.LostOwners, dir, unowned))
+	}
+	return remedies
+}
+
+func (c Class) show(note string) { fmt.Fprintf(c.Progress, "\n%s\n", texts.Page(note)) }
+
+// changes returns two lists with a line for each student whose points differ from the earlier ones. The first has
+// those who would lose points.
+func (c Class) changes(table Table) (lower, other string) {
 	for _, student := range c.Students {
-		before, after := c.Earlier.Points[student], table.pointsOf(student)
-		if before != "" && before != after {
-			changes = append(changes, fmt.Sprintf("\n  %s  %s -> %s", student, before, after))
-		}
-	}
-
-	show := func(text lang.Text, list []string, separator string) {
-		if list != nil {
-			fmt.Fprintf(c.Progress, "\n%s\n", texts.Page(c.say(text, c.Earlier.File, strings.Join(list, separator))))
-		}
-	}
-	show(texts.ChangedPoints, changes, "")
-	show(texts.DroppedIDs, c.Earlier.Strangers, " ")
-	show(texts.DamagedIDs, c.Earlier.Damaged, " ")
-}
-
-// pointsOf returns the points that count for a student. They are those of the best row, unless a row is held.
-func (t Table) pointsOf(student string) string {
-	best := 0
-	for _, row := range t {
-		if row.Student != student {
+		before, hadPoints := c.Earlier.Points[student]
+		after := table.pointsOf(student)
+		if !hadPoints || cmp.Compare(after, before) == 0 {
 			continue
 		}
-		if row.unfinished {
-			return course.HeldMark
+
+		line := fmt.Sprintf("\n  %s  %s -> %s", student, formatPoints(before), formatPoints(after))
+		if before > 0 && cmp.Less(after, before) { // NaN is less than any number
+			lower += line
+		} else {
+			other += line
 		}
-		best = max(best, row.Report.Points())
 	}
-	return strconv.Itoa(best)
+	return lower, other
+}
+
+// pointsOf returns the points of a student's best row, or NaN if all of their rows are held.
+func (t Table) pointsOf(student string) float64 {
+	best := math.NaN()
+	for _, row := range t {
+		points := float64(row.Report.Points())
+		if row.Student == student && !row.unfinished && cmp.Less(best, points) {
+			best = points
+		}
+	}
+	return best
+}
+
+func formatPoints(points float64) string {
+	if math.IsNaN(points) {
+		return course.HeldMark
+	}
+	return fmt.Sprint(points)
 }

@@ -165,7 +165,7 @@ func TestTheResultsDoNotDropAStudentsPoints(t *testing.T) {
 	runs := newCourseFolder(t)
 	for _, earlier := range []string{"student,points\nANN,80\n", "学号,总分\nann,0\n", "ann,?\n"} {
 		write(t, "points", "2A.csv", []byte(earlier))
-		require.Regexp(t, `: ann .*one folder.*removed or renamed`, runs(gradeInbox, "points/2A.csv"))
+		require.Regexp(t, `: ann .*one folder.*delete points/2A.csv`, runs(gradeInbox, "points/2A.csv"))
 		require.Equal(t, earlier, string(read(t, "points", "2A.csv")))
 	}
 
@@ -175,10 +175,23 @@ func TestTheResultsDoNotDropAStudentsPoints(t *testing.T) {
 		write(t, "points", "2A.csv", []byte(earlier))
 		require.Contains(t, runs(gradeInbox, "points/2A.csv"), "The report is in")
 	}
+}
 
+// Ann's new version cannot be opened, so it is held, and grading would remove her report.
+func TestARefusalChangesNeitherTheResultsNorTheReports(t *testing.T) {
+	runs := newCourseFolder(t)
+	const command = gradeInbox + " -feedback elsewhere"
 	write(t, "points", "2A.csv", []byte("ann,80\n"))
-	require.NoError(t, os.Rename("stranger.zip", "inbox/ann.zip"))
-	require.Contains(t, runs(gradeInbox, "points/2A.csv"), "The report is in")
+	write(t, "elsewhere", "ann.txt", []byte("80 of 100 points"))
+	require.NoError(t, os.Rename("inbox/stranger.zip", "inbox/ann.zip"))
+
+	require.Contains(t, runs(command, "points/2A.csv"), "ann 80 -> ?")
+	require.Equal(t, "ann,80\n", string(read(t, "points", "2A.csv")))
+	require.FileExists(t, "elsewhere/ann.txt")
+
+	require.NoError(t, os.Remove("points/2A.csv"))
+	require.Contains(t, runs(command, "points/2A.csv"), "The report is in")
+	require.NoFileExists(t, "elsewhere/ann.txt")
 }
 
 // Ann is the whole class, and the earlier results are those of another section.
@@ -195,17 +208,14 @@ func TestTheResultsDoNotReplaceThoseOfAnotherClass(t *testing.T) {
 	}
 
 	write(t, ".", "class.csv", []byte("id\n007\n"))
-	for reason, earlier := range map[string]string{
-		"nobody has points":           "student,points,file,notes\nbob,,,\n",
-		"a spreadsheet dropped zeros": "student,points,tasks,file,notes\n7,80,80,a.zip,\n",
-	} {
-		write(t, "points", "2A.csv", []byte(earlier))
-		require.Contains(t, runs(gradeInbox, "points/2A.csv"), "The report is in", reason)
-	}
+	write(t, "points", "2A.csv", []byte("student,points,file,notes\nbob,,,\n"))
+	require.Contains(t, runs(gradeInbox, "points/2A.csv"), "The report is in", "nobody has points")
+	write(t, "points", "2A.csv", []byte("student,points,tasks,file,notes\n7,80,80,a.zip,\n"))
+	require.Contains(t, runs(gradeInbox, "points/2A.csv"), "007 80 -> 0", "it is this class, without its zeros")
 
 	// Half of the class has dropped out. That is refused only while a file without an owner may be Bob's.
 	write(t, "points", "2A.csv", []byte("student,points,tasks,file,notes\n007,,,,\nbob,80,80,b.zip,\n,,,c.zip,\n"))
-	require.Regexp(t, `class list: bob .* stranger.zip visitor`, runs(gradeInbox, "points/2A.csv"))
+	require.Regexp(t, `leave them out: bob .* stranger.zip visitor`, runs(gradeInbox, "points/2A.csv"))
 	require.NoError(t, os.Remove("inbox/stranger.zip"))
 	require.NoError(t, os.RemoveAll("inbox/visitor"))
 	require.Contains(t, runs(gradeInbox, "points/2A.csv"), "The report is in")

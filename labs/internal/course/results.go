@@ -1,8 +1,8 @@
 package course
 
 import (
+	"cmp"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 
@@ -110,62 +110,78 @@ func (t table) isForAnotherClass(class roster) bool {
 	return hasPoints && known < unknown
 }
 
-// unmatched lists the IDs that have points but match no student, each with its points, as in "b01 (85)". It keeps
-// apart those that a spreadsheet has damaged.
-func (t table) unmatched(class roster) (strangers, damaged []string) {
-	for _, r := range t.rows {
-		id, points := r.cell(t.id), r.cell(t.points)
-		if _, hasMark := parseMark(points); !hasMark || id == "" || class.has(id) {
-			continue
-		}
-
-		entry := fmt.Sprintf("%s (%s)", id, points)
-		if class.isDamaged(id) {
-			damaged = append(damaged, entry)
-		} else {
-			strangers = append(strangers, entry)
-		}
-	}
-	return strangers, damaged
-}
-
 // Results describes a file of points that grading is about to replace. The zero value stands for no file.
 type Results struct {
 	File string
 
-	// Points holds the points of each student in the class list who has some, which may be [HeldMark].
-	Points map[string]string
+	// Points holds the best points of each student in the class list who has some. They are NaN if all of that
+	// student's rows are held.
+	Points map[string]float64
+
+	// Damaged lists the rows that cannot be compared, because a spreadsheet has damaged their IDs. It may be nil.
+	Damaged error
 
 	// The remaining fields are set only if the file is one of grading's tables.
 	Strangers []string // the IDs that are not in the class list but have points, as in "b01 (85)"
-	Damaged   []string // the same for the class's IDs that a spreadsheet has damaged
 	Edits     error    // describes what the teacher has changed by hand, or is nil
+}
+
+// results returns the points in the table, and the rows with points that belong to no student.
+func (t table) results(file string, class roster) Results {
+	results := Results{File: file, Points: map[string]float64{}}
+	var damaged []row
+	for _, r := range slices.Concat(t.titles, t.rows) { // sorting can move students above the headings
+		id := r.cell(t.id)
+		points, hasMark := parseMark(r.cell(t.points))
+		if !hasMark || id == "" {
+			continue
+		}
+
+		student, isKnown := class.findDespiteZeros(id)
+		switch {
+		case isKnown:
+			// To cmp.Less, held points are less than any number.
+			if best, ok := results.Points[student]; !ok || cmp.Less(best, points) {
+				results.Points[student] = points
+			}
+		case class.isDamaged(id):
+			damaged = append(damaged, r)
+		case r.line > t.headings.line:
+			results.Strangers = append(results.Strangers, fmt.Sprintf("%s (%s)", id, r.cell(t.points)))
+		}
+	}
+
+	if damaged != nil {
+		results.Damaged = listRows(texts.UncomparedRows, damaged, len(damaged))
+	}
+	return results
 }
 
 // ReadResults reads a file that grading is about to replace, which may have any content. It returns an error if the
 // file is the table of another class, or a table that cannot be read to its end.
 func ReadResults(file, classFile string) (Results, error) {
 	class, _ := readRoster(classFile, &notes{}) // grading has already read it
-	results := Results{File: file, Points: map[string]string{}}
-	if s, err := readPointsSheet(file, class); err == nil {
-		marks, _ := s.marks(class, true, &notes{})
-		for student, points := range marks {
-			mark := fmt.Sprint(points)
-			if math.IsNaN(points) {
-				mark = HeldMark
-			}
-			results.Points[class.ids[student]] = mark
-		}
-	}
-
 	t, ok := readTable(file, class)
 	if !ok {
-		return results, nil
+		return readOtherResults(file, class), nil
 	}
 	if t.isForAnotherClass(class) {
 		return Results{}, texts.Errorf(texts.OutputIsForAnotherClass, file, classFile)
 	}
-	results.Strangers, results.Damaged = t.unmatched(class)
+
+	results := t.results(file, class)
 	results.Edits = t.edits()
 	return results, t.err
+}
+
+// readOtherResults reads a file that is not one of grading's tables. It has points only if the gradebook can read them.
+func readOtherResults(file string, class roster) Results {
+	s, err := readPointsSheet(file, class)
+	if err != nil {
+		return Results{}
+	}
+
+	results := table{sheet: s.sheet, points: s.column}.results(file, class)
+	results.Strangers = nil // in such a file, they may be a mean or a total
+	return results
 }

@@ -67,6 +67,21 @@ func (c roster) has(id string) bool {
 	return ok
 }
 
+// findDespiteZeros is like find, but returns the student's ID. An unknown ID also matches if it differs only in
+// leading zeros from that of exactly one student.
+func (c roster) findDespiteZeros(id string) (student string, ok bool) {
+	if i, ok := c.find(id); ok {
+		return c.ids[i], true
+	}
+
+	differs := func(other string) bool { return strings.TrimLeft(other, "0") != strings.TrimLeft(plainID(id), "0") }
+	matches := slices.DeleteFunc(slices.Clone(c.ids), differs)
+	if len(matches) != 1 {
+		return "", false
+	}
+	return matches[0], true
+}
+
 var firstWord = regexp.MustCompile(`[\pL\pN._@-]+`)
 
 // idColumns returns the columns that may be the one with the students' IDs, from left to right. Ranks, partners or
