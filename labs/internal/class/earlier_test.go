@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 	"testing/fstest"
+	"testing/synctest"
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/labs/internal/course"
@@ -48,7 +49,8 @@ func gradeOver(t *testing.T, earlier string, inbox ...string) (said string, refu
 	var err error
 	c.Earlier, err = course.ReadResults(filepath.Join(dir, "2A.csv"), filepath.Join(dir, "class.csv"))
 	if err == nil {
-		_, err = c.Grade(t.Context(), filepath.Join(dir, "inbox"))
+		// In virtual time, grading does not wait for a Ctrl-C.
+		synctest.Test(t, func(t *testing.T) { _, err = c.Grade(t.Context(), filepath.Join(dir, "inbox")) })
 	}
 	if err != nil {
 		shown.WriteString(err.Error())
