@@ -99,7 +99,7 @@ func only(method string, h http.HandlerFunc) http.HandlerFunc {
 func CORS(origins []string, h http.Handler) http.Handler {
 	allowed := make(map[string]bool, len(origins))
 	for _, o := range origins {
-		allowed[o] = true
+		allowed[strings.TrimSpace(o)] = true
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch origin := r.Header.Get("Origin"); {

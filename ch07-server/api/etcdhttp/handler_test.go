@@ -120,8 +120,13 @@ func TestMetricsAreInTheTextFormat(t *testing.T) {
 }
 
 func TestCORSEchoesOnlyAllowedOrigins(t *testing.T) {
-	h := CORS([]string{"https://a.example"}, http.NotFoundHandler())
-	allowedByOrigin := map[string]string{"https://a.example": "https://a.example", "https://b.example": "", "": ""}
+	h := CORS([]string{"https://a.example", " https://spaced.example "}, http.NotFoundHandler())
+	allowedByOrigin := map[string]string{
+		"https://a.example":      "https://a.example",
+		"https://spaced.example": "https://spaced.example",
+		"https://b.example":      "",
+		"":                       "",
+	}
 	for origin, want := range allowedByOrigin {
 		r := httptest.NewRequest("GET", "/", nil)
 		r.Header.Set("Origin", origin)
