@@ -15,6 +15,15 @@ import (
 // adviceOn suggests how to fix an error returned by the client, usually by naming an etcdctl flag or
 // command. It returns "" if it has nothing to suggest.
 func adviceOn(err error) string {
+	_, isBatch := errors.AsType[batchError](err)
+	switch {
+	case isBatch && errors.Is(err, rpctypes.ErrTooManyOps):
+		return "run make-mirror with --max-txn-ops=N, where N is the destination's --max-txn-ops"
+	case isBatch && errors.Is(err, rpctypes.ErrRequestTooLarge):
+		// The server also counts a header, which it adds to the request.
+		return "run make-mirror with --max-request-bytes=N, where N is 1000 less than the destination's --max-request-bytes"
+	}
+
 	for _, known := range knownErrors {
 		if !errors.Is(err, known.err) {
 			continue

@@ -265,6 +265,9 @@ func (m *mirrorMaker) write(ctx context.Context, ops []clientv3.Op) error {
 	for len(ops) > 0 {
 		n := m.batchLen(ops)
 		if err := m.commit(ctx, ops[:n]); err != nil {
+			if n > 1 {
+				err = batchError{err}
+			}
 			return fmt.Errorf("writing to the destination, starting at key %q: %w", ops[0].KeyBytes(), err)
 		}
 		m.written.Add(int64(n))
@@ -272,6 +275,11 @@ func (m *mirrorMaker) write(ctx context.Context, ops []clientv3.Op) error {
 	}
 	return nil
 }
+
+// A batchError is the failure of a transaction with several writes, where smaller ones might succeed.
+type batchError struct{ error }
+
+func (e batchError) Unwrap() error { return e.error }
 
 // batchLen returns how many operations at the start of ops fit into one transaction. The first
 // operation is always included, however large it is.

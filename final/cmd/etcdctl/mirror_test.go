@@ -170,12 +170,17 @@ func TestAMirrorCountsKeysTowardTheSizeOfATransaction(t *testing.T) {
 
 // startForLargeRequests starts a member that accepts requests of 5 MB, and returns a client that can send them.
 func startForLargeRequests(t *testing.T) *clientv3.Client {
+	return startWithLimits(t, 5_000_000, mirrorOps)
+}
+
+// startWithLimits starts a member with the given --max-request-bytes and --max-txn-ops, and returns a client for it.
+func startWithLimits(t *testing.T, requestBytes, txnOps uint) *clientv3.Client {
 	cfg := embed.NewConfig()
 	cfg.Dir = t.TempDir()
 	cfg.ListenPeerUrls = []url.URL{{Scheme: "http", Host: "127.0.0.1:0"}}
 	cfg.ListenClientUrls = []url.URL{{Scheme: "http", Host: "127.0.0.1:0"}}
 	cfg.Logger = slog.New(slog.DiscardHandler)
-	cfg.MaxRequestBytes = 5_000_000
+	cfg.MaxRequestBytes, cfg.MaxTxnOps = requestBytes, txnOps
 	e, err := embed.StartEtcd(cfg)
 	require.NoError(t, err)
 	t.Cleanup(e.Close)
@@ -208,6 +213,30 @@ func TestAMirrorsRequestLimitAppliesToTheDestination(t *testing.T) {
 		require.Contains(t, stderr, `starting at key "z"`)
 		require.True(t, keysBelow(t, from, "a") == keysBelow(t, to, "a"), "with a limit of %d", c.limit)
 	}
+}
+
+// The destination would accept the first 100 keys one by one, but not in the default batches. Following each hint
+// must get the mirror further, until it reaches the key z, which is too large for the destination by itself.
+func TestAMirrorNamesTheFlagThatMakesItsBatchesFit(t *testing.T) {
+	from, to := startForLargeRequests(t), startWithLimits(t, 256<<10, 64)
+	for i := range 100 {
+		_, err := from.Put(t.Context(), fmt.Sprintf("a%02d", i), strings.Repeat("v", 5000))
+		require.NoError(t, err)
+	}
+	_, err := from.Put(t.Context(), "z", strings.Repeat("v", 600_000))
+	require.NoError(t, err)
+	mirror := func(flags ...string) string {
+		command := []string{"make-mirror", to.Endpoints()[0], "--endpoints", from.Endpoints()[0]}
+		return warns(t, exitError, append(command, flags...)...)
+	}
+
+	require.Contains(t, mirror(), "hint: run make-mirror with --max-txn-ops")
+	require.Contains(t, mirror("--max-txn-ops=64"), "hint: run make-mirror with --max-request-bytes")
+	require.Contains(t, mirror("--max-txn-ops=64", fmt.Sprint("--max-request-bytes=", 256<<10-1000)), `at key "z"`)
+	require.True(t, keysBelow(t, from, "a") == keysBelow(t, to, "a"))
+
+	require.Contains(t, mirror("--prefix=z"), "store large values elsewhere", "a smaller batch would not help")
+	require.Empty(t, adviceOn(rpctypes.ErrTooManyOps), "other commands have no --max-txn-ops")
 }
 
 // The mirror checks a cluster by reading the key "health". The source's key ends the command if that check passes.
