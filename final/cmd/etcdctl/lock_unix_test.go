@@ -4,17 +4,24 @@ package main
 
 import (
 	"bufio"
+	"net"
 	"os"
 	"os/exec"
 	"os/signal"
 	"path/filepath"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+	"google.golang.org/grpc"
 
+	"insideetcd/ch07-server/etcdserver/servertest"
 	"insideetcd/ch08-client/clientv3"
+	"insideetcd/ch08-client/v3rpc"
+	"insideetcd/ch08-client/v3rpc/rpctypes"
 	"insideetcd/ch08-client/v3rpc/v3rpctest"
 )
 
@@ -65,6 +72,71 @@ func TestSignalsDoNotEndALockWhileItsProgramRuns(t *testing.T) {
 			require.Equal(t, "ignores hangups: "+ignoresHangups+"\n", greeting)
 		})
 	}
+}
+
+// serveWithOptions starts a member whose gRPC server has additional options, and returns its endpoint.
+func serveWithOptions(t *testing.T, options ...grpc.ServerOption) string {
+	members := servertest.New()
+	t.Cleanup(members.Close)
+	member, err := members.Start(members.Config(t.TempDir(), "m", "m"))
+	require.NoError(t, err)
+	<-member.ReadyNotify()
+
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	server := v3rpc.NewServer(member, v3rpc.Options{AdditionalGRPCOptions: options})
+	go server.Serve(l)
+	t.Cleanup(server.Stop)
+	return l.Addr().String()
+}
+
+// A Go program survives a SIGPIPE that is merely sent to it, so this test makes etcdctl write to a closed pipe. The
+// member refuses the token of the first stream of renewals. The client then signs in again, and logs a warning,
+// because authentication is off. It can open a second stream only if it has survived that.
+func TestAClosedPipeDoesNotEndALockWhileItsProgramRuns(t *testing.T) {
+	binary := buildOurs(t)
+	pipeClosed, survived := make(chan struct{}), make(chan struct{})
+	var streams atomic.Int32
+	refuseFirst := func(server any, stream grpc.ServerStream, _ *grpc.StreamServerInfo, serve grpc.StreamHandler) error {
+		switch streams.Add(1) {
+		case 1:
+			<-pipeClosed
+			return rpctypes.ErrGRPCInvalidAuthToken
+		case 2:
+			close(survived)
+		}
+		return serve(server, stream)
+	}
+	member := serveWithOptions(t, grpc.ChainStreamInterceptor(refuseFirst))
+
+	done := filepath.Join(t.TempDir(), "done")
+	cmd := exec.CommandContext(t.Context(), binary, "--endpoints", member, "--user=u:p", "--dial-timeout=1m",
+		"lock", "job", "--ttl=600", "--", os.Args[0], "wait-for-file", done)
+	stdout, err := cmd.StdoutPipe()
+	require.NoError(t, err)
+	stderr, err := cmd.StderrPipe()
+	require.NoError(t, err)
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	require.NoError(t, cmd.Start())
+	defer syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) // so that a failed test also ends the program
+
+	_, err = bufio.NewReader(stdout).ReadString('\n')
+	assert.NoError(t, err, "the program must have started")
+	assert.NoError(t, stderr.Close())
+	close(pipeClosed)
+
+	exited := make(chan error, 1)
+	go func() { exited <- cmd.Wait() }()
+	select {
+	case err := <-exited:
+		t.Fatalf("etcdctl exited while its program was running: %v", err)
+	case <-survived:
+	}
+
+	require.NotEmpty(t, prints(t, exitSuccess, "--endpoints", member, "get", "--prefix", "job"))
+	require.NoError(t, os.WriteFile(done, nil, 0o600))
+	require.NoError(t, <-exited)
+	require.Empty(t, prints(t, exitSuccess, "--endpoints", member, "get", "--prefix", "job"))
 }
 
 func TestOneSignalEndsTheWaitForALock(t *testing.T) {
