@@ -259,7 +259,8 @@ func (o *operator) rebuild(snapshot string) {
 // open starts a scratch member on a saved copy, and returns the name of its snapshot.
 func (o *operator) open(how, saved string) string {
 	o.follow(how, "COPY="+saved)
-	return regexp.MustCompile(`opened-\S+\.db`).FindString(o.follow("scratch", "COPY="+saved))
+	output := o.follow("scratch", "COPY="+saved+"\n"+printLogOnFailure)
+	return regexp.MustCompile(`opened-\S+\.db`).FindString(output)
 }
 
 func (o *operator) savedKeys(how, saved string) string {

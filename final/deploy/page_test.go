@@ -42,11 +42,23 @@ func (p pages) requireAllUsed() { require.Empty(p.t, p.unused, "these blocks wer
 
 // damage returns a script that overwrites the start of a value in a database file with XXXX. It writes in place, so
 // a member that is running sees the change too.
+//
+// The script pauses the member that has the file open, and waits until all its threads have stopped. Otherwise a
+// commit could reuse a page between grep and dd, and XXXX would land on something else, such as a record's header.
 func damage(database, value string) string {
-	return fmt.Sprintf(`for offset in $(grep -abo %s %s | cut -d: -f1); do
+	return fmt.Sprintf(`member=$(find -L /proc/[0-9]*/fd -maxdepth 1 -samefile %[2]s 2>/dev/null | cut -d/ -f3 | uniq)
+	if [ -n "$member" ]; then
+		kill -STOP $member
+		while grep -q '^State:.[RSD]' /proc/$member/task/*/status; do sleep 0.01; done
+	fi
+	for offset in $(grep -abo %[1]s %[2]s | cut -d: -f1); do
 		printf XXXX | dd of=%[2]s bs=1 seek=$offset conv=notrunc status=none
-	done`, value, database)
+	done
+	if [ -n "$member" ]; then kill -CONT $member; fi`, value, database)
 }
+
+// printLogOnFailure makes a shell print the log of the scratch member if its script fails.
+const printLogOnFailure = `trap '[ $? = 0 ] || cat scratch.log >&2' EXIT`
 
 // rebuildLine matches the line that the operator carries from the block "prepare" to the block "restore".
 var rebuildLine = regexp.MustCompile(`REBUILD=\S+`)

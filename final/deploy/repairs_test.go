@@ -25,7 +25,7 @@ func (r *runbook) save(n int, how string) string {
 func (r *runbook) open(n int, how, saved string) string {
 	r.t.Helper()
 	blocks := r.block(how) + r.block("scratch")
-	return r.sh(n, "COPY="+saved+"; {\n"+blocks+"} >&2; ls $SNAPSHOT || { tail scratch.log >&2; false; }")
+	return r.sh(n, printLogOnFailure+"; COPY="+saved+"; {\n"+blocks+"} >&2; ls $SNAPSHOT")
 }
 
 // inspect opens a saved copy, lists its keys, and closes it again. That must not change the saved copy.

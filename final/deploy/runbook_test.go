@@ -312,10 +312,15 @@ func (r *runbook) allDisksLost() {
 }
 
 // corrupt damages a key's value in the database of host n, until its member returns the damaged value. One attempt
-// may not be enough, because a commit can move the value to another page while the file is being searched.
+// may not be enough, because a commit that is in progress can move the undamaged value to another page.
 func (r *runbook) corrupt(n int, key string) {
 	r.t.Helper()
-	r.await(n, damage(database, valueOf(key))+"; etcdctl --endpoints $ME get "+key+" | grep XXXX")
+	file := r.path(n, r.sh(n, "echo "+database))
+	check := r.login(n, "etcdctl --endpoints $ME get "+key+" | grep XXXX")
+
+	// The damage is done from outside, because a host's own process IDs are not those in its /proc.
+	script := damage(file, valueOf(key)) + `; "$@"`
+	eventuallySucceeds(r.t, append([]string{"bash", "-ec", script, "corrupt"}, check...))
 }
 
 // reconfigure edits the settings of each member with a sed script, and restarts the member.
