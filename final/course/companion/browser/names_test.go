@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"net/http"
+	"strings"
 	"testing"
 
 	"github.com/chromedp/cdproto/input"
@@ -118,7 +119,8 @@ func TestSearchFindsEtcdsFunctionFirst(t *testing.T) {
 	b.waitFor(`location.pathname.endsWith("v3.3.8/etcdserver/apply.go") && $("#L502:target")`)
 }
 
-// Several files have the same name, and the search must offer a line only in those that have it.
+// Several files have the same name, and the search must offer a line only in those that have it, and that the query
+// may mean.
 func TestTheSearchOffersOnlyLinesThatExist(t *testing.T) {
 	const ours = "ch05-wal-snap/wal/wal.go"
 	text, err := fs.ReadFile(project, ours)
@@ -153,4 +155,43 @@ func TestTheSearchOffersOnlyLinesThatExist(t *testing.T) {
 	assert.Equal(t, "etcdserver/raft.go:607 createConfigChangeEnts #L607", search("etcdserver/raft.go:607")[0])
 	assert.Equal(t, "etcdserver/raft.go ", search("etcdserver/raft.go:608")[0])
 	assert.Equal(t, "raft/raft.go ", search("raft/raft.go:0")[0])
+
+	// A line number means nothing in another version of etcd, or in another program's file of the same name.
+	for _, frame := range []string{
+		"go.etcd.io/etcd/raft/log.go:203 +0x103",
+		"google.golang.org/grpc/server.go:1024",
+		"/tmp/etcd-release-3.4.0/etcd/raft/log.go:203",
+		"github.com/coreos/etcd@v3.10.1/raft/log.go:203",
+		"https://github.com/etcd-io/etcd/blob/main/server/etcdserver/apply.go#L636",
+		"server/storage/mvcc/kvstore.go:203",
+		"insideetcd/ch07-server/etcdserver/raft.go:203",
+	} {
+		assert.Regexp(t, `\.go $`, search(frame)[0], frame)
+		assert.NotRegexp(t, `\.go:\d`, search(frame), frame)
+	}
+	assert.Equal(t, "raft/log.go ", search("go.etcd.io/etcd/raft/log.go:203")[0])
+	for _, folder := range []string{"", "./", "/home/server/etcd/", "github.com/coreos/etcd@v3.3.13+incompatible/"} {
+		assert.Equal(t, "raft/raft.go:911 stepLeader #L911", search(folder + "raft/raft.go:911")[0], folder)
+	}
+	assert.Contains(t, search("./raft.go:911"), "raft/raft.go:911 stepLeader #L911")
+	assert.Contains(t, search("/home/server/"+ours+":20"), ours+":20 #L20")
+
+	// Of a line from a JSON log, only the message, the error and the alarm count.
+	const (
+		start = `{"level":"warn","ts":"2027-01-09T17:40:04.939Z","caller":"etcdserver/apply.go:636"`
+		alarm = start + `,"msg":"alarm raised","alarm":"NOSPACE","from":"35e7f952f430c8e6"}`
+	)
+	for line, words := range map[string]string{
+		alarm:                             "alarm raised NOSPACE",
+		"Jan 09 m1 etcd[812]: " + alarm:   "alarm raised NOSPACE",
+		fmt.Sprintf(`{"log":%q}`, alarm):  "alarm raised NOSPACE", // This is how Docker stores a line.
+		start + `,"msg": "alarm raised`:   "alarm raised",
+		start + `,"error":"a \"lease\""}`: "a lease",
+		start:                             " ",
+
+		start + `,"msg":"failed","key":"` + strings.Repeat("k", 1500) + `","error":"no leader"}`: "failed no leader",
+		"lease" + strings.Repeat(" ", 200) + "raft.go:911":                                       "lease",
+	} {
+		assert.Equal(t, search(words), search(line), line)
+	}
 }

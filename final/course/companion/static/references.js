@@ -11,8 +11,16 @@ const prefix = /(?:[§第原书書中 ]|ch(?:apter)?|section|lesson|book)*0?/.so
 // This captures the number in queries such as "6.2.1c", "§6.2 watcher", "第6章" and "chapter 6".
 export const sectionNumber = new RegExp(`^${prefix}(${section}|${chapter})[ 章课課小节節]*`, "i");
 
-// This captures the path, the name and the line in "raft/raft.go:911" and "raft.go第911行".
-export const fileAndLine = /([\w./@+-]*?([\w.-]+\.(?:go|proto)))\b(?:[ :#L第]+(\d+)行?)?/;
+// This captures the path, the name and the line in "raft/raft.go:911" and "raft.go第911行". The
+// path does not include a leading "./".
+export const fileAndLine = /\b([\w./@+-]*?([\w.-]+\.(?:go|proto)))\b(?:[ :#L第]+(\d+)行?)?/;
+
+// This matches a path in etcd 3.4 or later, by the import path or by the version.
+const laterVersion = /go\.etcd\.io|(?<![\d.])3\.([4-9]|\d\d)/;
+
+// This matches the folders in which etcd 3.5 or later, or this project, has packages with the same
+// names as those of etcd 3.3.
+const otherTree = /(^|\/)(server(\/storage)?|ch0\d-[\w-]+)\/$/;
 
 // findSections returns the lessons and walks within a section of the book, in order. For a
 // subsection that has no walk of its own, it returns those of the enclosing section.
@@ -27,15 +35,22 @@ export function findSections(entries, query) {
 }
 
 // findFiles returns an entry for each file that the query may mean. If the file has the line, the
-// entry leads to it, and names the declaration that contains it.
+// entry leads to it, and names the declaration that contains it. The line is ignored if the query's
+// folders belong to another file or another version, because it would name an unrelated function.
 export function findFiles(entries, query) {
-  const [, path, name, line] = query.match(fileAndLine) ?? [];
+  const [, path, name, typedLine] = query.match(fileAndLine) ?? [];
   if (!path) return [];
 
   const inFiles = entries.filter(({ file }) => endsWithPath(file, name));
   const files = [...Map.groupBy(inFiles, entry => entry.file)].map(([file, group]) => {
     const { source = [], note = [] } = Object.groupBy(group, entry => entry.kind);
-    const { url, where, lines } = source[0] ?? group[0];
+    const { kind, url, where, lines } = source[0] ?? group[0];
+
+    // The query may leave out folders at the start, or have more, as in a stack trace.
+    const isSamePath = endsWithPath(file, path) || endsWithPath(path, file);
+    const isOtherTree = kind !== "name" && otherTree.test(path.slice(0, -file.length));
+    const line = isSamePath && !isOtherTree && !laterVersion.test(path) && typedLine;
+
     const declared = source.filter(entry => entry.line).sort((a, b) => a.line - b.line);
     const symbol = declared.findLast(entry => entry.line <= line)?.title ?? "";
 
@@ -43,8 +58,6 @@ export function findFiles(entries, query) {
     const hasLine = line > 0 && (line <= lines || note.some(entry => line <= entry.line));
     const hash = hasLine || (line > 0 && !lines) ? `#L${line}` : "";
 
-    // The query may leave out folders at the start, or have more, as in a stack trace.
-    const isSamePath = endsWithPath(file, path) || endsWithPath(path, file);
     const folders = countShared(file, wordsOf(path)) + Number(isSamePath);
     return {
       title: hasLine ? `${file}:${line} ${symbol}` : file,

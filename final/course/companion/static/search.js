@@ -11,6 +11,7 @@ const message = $("[aria-live]", dialog);
 const list = $("ul", dialog);
 
 const maxResults = 20;
+const maxQueryLength = 200; // The field takes more, because most of a log line is not searched.
 const context = { before: 30, after: 60 }; // The number of characters to show around a match.
 
 // ranking is the module ranking.js. It is loaded late, so that the keys work in the meantime.
@@ -99,8 +100,22 @@ export async function fill() {
   if (dialog.open && field.value === entered) $("a", list)?.click();
 }
 
+/**
+ * withoutLogDetails reduces a line of a JSON log to its message, error and alarm, and returns any
+ * other input unchanged. The line's caller would mislead, because nothing says which program or
+ * version it refers to. The line may have a prefix, lack its end, or be quoted in another log.
+ * @param {string} input
+ */
+function withoutLogDetails(input) {
+  const line = input.replaceAll("\\", "");
+  if (!/"(level|caller|msg)":/.test(line)) return input;
+
+  return line.match(/(?<="(msg|error|alarm)": ?").*?(?=", ?"|"}|$)/g)?.join(" ") ?? "";
+}
+
 function showResults() {
-  const { terms, entries } = ranking.search(index, source ?? [], convert(field.value));
+  const query = withoutLogDetails(field.value).trim().slice(0, maxQueryLength);
+  const { terms, entries } = ranking.search(index, source ?? [], convert(query));
   const longestFirst = terms.toSorted((a, b) => b.length - a.length);
 
   message.textContent = field.value.trim() && entries.length === 0 ? dialog.dataset.nothing : "";
