@@ -20,8 +20,10 @@ func TestBadInputIsRejectedAndChangesNothing(t *testing.T) {
 	page := c.page()
 	before := send(t, page, "put -- k -5")
 
+	const aboutSpaces = "Separate the words with ASCII spaces"
 	for message, lines := range map[string][]string{
 		"There is no request": {
+			"PUT k 1", "PUT k 1\u30002", "--endpoints :2379 get k",
 			" ", "ls", "lease", "lease keep-alive 1", "snapshot save x", "lock k ls", "kill m1", "member remove 1",
 			"etcdctl --endpoints=example.com:2379 del k", `txn if ver("k") = "1" then ls`,
 		},
@@ -45,11 +47,15 @@ func TestBadInputIsRejectedAndChangesNothing(t *testing.T) {
 			"watch", "lease grant", "lease grant soon", "lease revoke xyz", "lease timetolive 1 2",
 		},
 		"m1 rejected the request": {`put "" 1`, "put k 1 --lease=1", "get k --rev=99"},
+		aboutSpaces:               {"put\u3000k\u30001", "put k\u30001", "get\u00a0k", "lease grant\u300060"},
 	} {
 		for _, line := range lines {
 			code, text := call(t, page+"members/console", line)
 			assert.Equal(t, http.StatusBadRequest, code, line)
 			assert.Contains(t, text, message, line)
+			if message != aboutSpaces {
+				assert.NotRegexp(t, "ASCII spaces|spaces between", text, line)
+			}
 		}
 	}
 	_, text := call(t, page+"members/console?member=example.com:2379", "del k")

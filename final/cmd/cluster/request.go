@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
 
 	"github.com/spf13/pflag"
 
@@ -86,6 +87,9 @@ func parseRequest(line string, in lang.Language) (request, error) {
 	} else if len(words) > 0 {
 		r.kind, words = words[0], words[1:]
 	}
+	if hasOtherSpace(r.kind) {
+		return r, errors.New(otherSpace.In(in))
+	}
 	allowed, ok := syntaxes[r.kind]
 	if !ok {
 		return r, fmt.Errorf(noRequest.In(in), inside.Printable([]byte(r.kind)))
@@ -104,9 +108,18 @@ func parseRequest(line string, in lang.Language) (request, error) {
 		}
 	}
 	if !r.parseArguments(words, allowed.arguments) {
+		if hasOtherSpace(line) {
+			return r, errors.New(otherSpace.In(in))
+		}
 		return r, fmt.Errorf(badArguments.In(in), r.kind, allowed.usage)
 	}
 	return r, nil
+}
+
+// hasOtherSpace reports whether text contains a space that does not separate words, such as the full-width space of
+// a Chinese input method.
+func hasOtherSpace(text string) bool {
+	return strings.ContainsFunc(text, func(r rune) bool { return r > unicode.MaxASCII && unicode.IsSpace(r) })
 }
 
 // txnPattern captures the condition and the two requests of a transaction. etcdctl reads these from several lines,

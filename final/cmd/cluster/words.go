@@ -133,17 +133,21 @@ In scripts (on Windows, write curl.exe):
 	}
 
 	noRequest = lang.Text{
-		EN: "There is no request %q. Separate the words with ASCII spaces, or type help for a list.",
-		ZH: "不支援%q。各個詞之間要用半形空格；輸入help可以看到所有請求。",
+		EN: "There is no request %q. Type help for a list.",
+		ZH: "不支援%q。輸入help可以看到所有請求。",
+	}
+	otherSpace = lang.Text{
+		EN: "Not sent: a word contains a full-width or other special space. Separate the words with ASCII spaces.",
+		ZH: "請求沒有送出：輸入裡有全形空格或其他特殊空格。各個詞之間要用半形空格。",
 	}
 	badFlag = lang.Text{
 		EN: "Not sent: %q is not supported here. Usage: %s %s",
 		ZH: "請求沒有送出：不支援%q。用法：%s %s",
 	}
 	badArguments = lang.Text{
-		EN: `Not sent: an argument is missing, extra or invalid. Put quotes (") around text with spaces. ` +
-			"The quotes, and the spaces between arguments, must be ASCII. Usage: %s %s",
-		ZH: `請求沒有送出：參數的數量或格式不對。含空格的文字要加英文引號（"），參數之間要用半形空格。用法：%s %s`,
+		EN: `Not sent: an argument is missing, extra or invalid. Put ASCII quotes (") around text with spaces. ` +
+			"Usage: %s %s",
+		ZH: `請求沒有送出：參數的數量或格式不對。含空格的文字要加英文引號（"）。用法：%s %s`,
 	}
 	badTxn = lang.Text{
 		EN: "Not sent: a transaction has one condition here (mod, create, ver, val or lease), " +

@@ -68,7 +68,8 @@ func badInputIsRejected(t *testing.T, b *liveTab) {
 
 	b.open("/zh-CN/live")
 	assert.Contains(t, b.enter("put kept").Text, "请求没有")
-	assert.Regexp(t, "英文引号.*半角空格", b.enter("put 名字 “张 三”").Text)
+	assert.Contains(t, b.enter("put 名字 “张 三”").Text, "英文引号")
+	assert.Contains(t, b.enter("put 名字　张三").Text, "半角空格")
 	assert.Equal(t, before.Revision, b.insist("get kept").Revision)
 }
 

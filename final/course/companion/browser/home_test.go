@@ -92,6 +92,8 @@ func TestTheFrontDoorOfARunningCluster(t *testing.T) {
 		for line, message := range map[string]string{
 			"del a":                 "Type put KEY VALUE or",
 			"put a":                 "Usage: put",
+			"put　名字　你好":             "ASCII spaces",
+			"etcdctl　get　名字":        "ASCII spaces",
 			"put a 1 --lease=12345": "lease not found",
 		} {
 			b.typeIntoTheMap(line)

@@ -144,11 +144,12 @@ async function perform(action) {
   catchUp();
 }
 
-// send runs the command that the reader has typed. Only put and get are allowed.
+// send runs the command that the reader has typed. Only put and get are allowed. Any kind of space
+// may follow them, because the server explains what is wrong with one that is not ASCII.
 async function send() {
-  const line = ($("#welcome input")?.value ?? suggestedLine).trim().replace(/^etcdctl +/, "");
-  if (line.startsWith("put ")) return put(line);
-  if (!line.startsWith("get ")) throw new Refusal(say("onlyPut"));
+  const line = ($("#welcome input")?.value ?? suggestedLine).trim().replace(/^etcdctl\s+/, "");
+  if (/^put\s/.test(line)) return put(line);
+  if (!/^get\s/.test(line)) throw new Refusal(say("onlyPut"));
 
   const output = await cluster.get(line, state.status.leader);
   set({ reply: `${line} → ${valueIn(output, say)}` });
