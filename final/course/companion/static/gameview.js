@@ -4,7 +4,7 @@
 // Each component takes the state in game.js as its props.
 
 import { html, useLayoutEffect, useRef } from "./vendor/preact-htm.js";
-import { classes, range } from "./draw.js";
+import { classes, range, unique } from "./draw.js";
 import { headingOf, labelOf, nodesOf, obstacleTo, verbOf } from "./gametext.js";
 import { levels, playground, say } from "./gametext.js";
 import { $, passFocus } from "./page.js";
@@ -118,7 +118,7 @@ function adviceOn({ run, level, moves, isMoving }) {
 // The move "stall" stops a node's disk until that node crashes.
 function stalledAfter(moves) {
   const isStillStalled = id => moves.lastIndexOf("stall" + id) > moves.lastIndexOf("crash" + id);
-  return [...new Set(moves.flatMap(nodesOf))].filter(isStillStalled);
+  return unique(moves.flatMap(nodesOf)).filter(isStillStalled);
 }
 
 // signs maps each verb that takes two nodes to the symbol between their names on a button, as in

@@ -8,7 +8,7 @@
 // explains it.
 
 import { html } from "./vendor/preact-htm.js";
-import { hue, pressable, range, Sized, widthOf } from "./draw.js";
+import { clamp, hue, pressable, range, Sized, widthOf } from "./draw.js";
 import { hasSources, say, Walk, walkAt } from "./live-parts.js";
 import * as Server from "./server.js";
 
@@ -253,7 +253,7 @@ function HopMark({ hop, point, onPress }) {
 function Link({ kind, from, to }) {
   const length = to.x - from.x;
   const direction = Math.sign(to.y - from.y);
-  const bendX = Math.max(0, Math.min(16, length - 12));
+  const bendX = clamp(length - 12, 0, 16);
   const bendY = direction * bendX;
 
   switch (kind) {

@@ -21,7 +21,7 @@
 import { $, $$, onKey, passFocus } from "./page.js";
 import { html, render } from "./vendor/preact-htm.js";
 import { showCode } from "./code.js";
-import { range } from "./draw.js";
+import { clamp, range } from "./draw.js";
 import { request } from "./fetch.js";
 import { animationsOn, glide, move, prefersStill, stopGliding, stopMotion } from "./motion.js";
 import { Pane, skippedSteps } from "./pane.js";
@@ -288,7 +288,7 @@ async function load(place) {
 
 // ---------- Moving through a run ----------
 
-const clampStep = (run, step) => Math.max(0, Math.min(run.steps.length - 1, step));
+const clampStep = (run, step) => clamp(step, 0, run.steps.length - 1);
 const isAtEnd = () => state.step === state.run?.steps.length - 1;
 
 // isEndless reports whether more steps can be simulated. A scripted demo ends with its script,
