@@ -82,7 +82,7 @@ var liveWords = map[string]lang.Text{
 		EN: "Authentication is enabled, so only root may look inside.",
 		ZH: "已啟用身分驗證：只有root可以查看內部。",
 	},
-	"unseen":    {EN: "No page was watching at that time.", ZH: "當時沒有頁面在觀察叢集。"},
+	"unseen":    {EN: "Nothing was recorded at that time.", ZH: "當時沒有留下記錄。"},
 	"kill":      {EN: "Kill", ZH: "強制結束"},
 	"stop":      {EN: "Shut down", ZH: "正常停止"},
 	"restart":   {EN: "Start", ZH: "啟動"},

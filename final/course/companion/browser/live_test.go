@@ -134,6 +134,7 @@ func TestTheLiveCluster(t *testing.T) {
 		{"the URL restores the view", theURLRestoresTheView},
 		{"the page says what it no longer remembers", forgottenMomentsAreReported},
 		{"the first screen says that it shows the past", theFirstScreenSaysThatItShowsThePast},
+		{"a swipe over the strip only scrolls", aSwipeOverTheStripOnlyScrolls},
 		{"no single key harms a member", noSingleKeyHarmsAMember},
 		{"markup from the terminal is text", markupFromTheTerminalIsText},
 		{"bad input is rejected", badInputIsRejected},
@@ -308,9 +309,29 @@ func theFirstScreenSaysThatItShowsThePast(t *testing.T, b *liveTab) {
 		assert.Empty(t, eval[[]string](b.tab, covered), size)
 		assert.Zero(t, b.overflow(), size)
 
-		b.click(".transport button")
-		b.waitFor(`!location.search.includes("at=")`)
+		// The button may return to a place below the window. The focus must stay in view, wherever the page is.
+		for _, top := range []int{0, 300} {
+			const position = `scrollY + $("main").scrollTop`
+			b.waitFor(`$(".past") || $(".transport button").click()`)
+			eval[any](b.tab, fmt.Sprintf(`$$("html, main").forEach(e => e.scrollTop = %d)`, top))
+			eval[any](b.tab, `$(".transport button").focus({preventScroll: true})`)
+			b.press(kb.Enter)
+			b.waitFor(`!$(".past")`)
+			b.checkFocus(fmt.Sprintf("Back to now at %v, scrolled by %d", size, top))
+			if top == 0 {
+				assert.Zero(t, eval[float64](b.tab, position), size)
+			}
+		}
 	}
+}
+
+// aSwipeOverTheStripOnlyScrolls checks that a finger pauses the page only by a tap or a sideways drag.
+func aSwipeOverTheStripOnlyScrolls(_ *testing.T, b *liveTab) {
+	b.use(small)
+	b.checkGestures("footer [role=slider]", `$("footer").className`, func() {
+		b.press(kb.End)
+		b.waitFor(`!$(".past")`)
+	})
 }
 
 func forgottenMomentsAreReported(t *testing.T, b *liveTab) {

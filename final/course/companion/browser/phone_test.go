@@ -109,3 +109,59 @@ func TestTheRowsOfAPathKeepTheirNames(t *testing.T) {
 	eval[any](b, `$(".diagram").scrollBy(999, 0)`)
 	b.waitFor(`$$(".diagram text").some(e => e.textContent === "node.run" && e.getBoundingClientRect().left >= 0)`)
 }
+
+// checkGestures checks that a finger moves a slider by a tap and by a sideways drag, but not by a vertical swipe, even
+// a slanted one. The expression value reads the slider, and reset restores it.
+func (b *tab) checkGestures(slider, value string, reset func()) {
+	b.t.Helper()
+	before := eval[string](b, value)
+	touch := func(right, down float64) {
+		at := b.leftEndOf(slider)
+		b.touch(at[0], at[1], right, down)
+	}
+
+	for _, right := range []float64{0, 30} {
+		touch(right, 0)
+		b.waitFor(`%s !== %q`, value, before)
+		reset()
+	}
+	touch(20, 60)
+	eval[any](b, twoFrames)
+	assert.Equal(b.t, before, eval[string](b, value), "after a vertical swipe")
+}
+
+// leftEndOf scrolls to an element, and returns a point near its left end.
+func (b *tab) leftEndOf(selector string) [2]float64 {
+	b.t.Helper()
+	b.waitFor(`$(%q)`, selector)
+	eval[any](b, twoFrames)
+	return eval[[2]float64](b, fmt.Sprintf(`(e => {
+		e.scrollIntoView({block: "nearest"});
+		const box = e.getBoundingClientRect();
+		return [box.x + 12, box.y + box.height / 2];
+	})($(%q))`, selector))
+}
+
+// A reader who scrolls may happen to touch the strip of a simulation, or the handle of a drawing.
+func TestAVerticalSwipeMovesNoSlider(t *testing.T) {
+	const step = `$(".count b").textContent`
+	b := newTab(t, pages)
+	b.use(screen{900, 700})
+	b.open("/en/playground?step=40")
+	b.waitStep(40)
+	b.checkGestures(".strip svg", step, func() {
+		b.open("/en/playground?step=40")
+		b.waitStep(40)
+	})
+
+	b.open("/en/ch06-storage/book/en/6.2.1d.md?demo=ch06-storage/mvcc&step=15")
+	b.waitStep(15)
+	at := b.leftEndOf(".grip")
+	b.touch(at[0], at[1], -10, -60)
+	eval[any](b, twoFrames)
+	assert.Equal(t, "15", eval[string](b, step))
+
+	at = b.leftEndOf(".grip")
+	b.touch(at[0], at[1], 300, 0)
+	b.waitFor(`$(".grip").ariaLabel === "Compact at 5"`)
+}

@@ -54,10 +54,17 @@ func (b *tab) scroll(pixels float64) {
 // swipe moves a finger from a point, by the given distance downward.
 func (b *tab) swipe(x, y, distance float64) {
 	b.t.Helper()
+	b.touch(x, y, 0, distance)
+}
+
+// touch puts a finger on a point, moves it by the given distances to the right and downward, and lifts it.
+func (b *tab) touch(x, y, right, down float64) {
+	b.t.Helper()
 	const moves = 10
 	for i := range moves + 1 {
+		part := float64(i) / moves
 		touch := input.DispatchTouchEventParams{
-			Type: "touchMove", TouchPoints: []*input.TouchPoint{{X: x, Y: y + distance*float64(i)/moves}},
+			Type: "touchMove", TouchPoints: []*input.TouchPoint{{X: x + right*part, Y: y + down*part}},
 		}
 		if i == 0 {
 			touch.Type = "touchStart"

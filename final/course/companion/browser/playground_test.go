@@ -8,6 +8,7 @@ import (
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp/kb"
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 // openRunning opens the playground for a reader who has not asked for reduced motion.
@@ -171,5 +172,33 @@ func TestAnItemOfAMenuNeverBecomesAnother(t *testing.T) {
 		b.waitFor(`$("[data-act^=campaign]") && !$("[data-act^=%s]").focus()`, item)
 		b.waitFor(`$("[data-act^=transfer]") || $("#next").click()`)
 		assert.True(t, eval[bool](b, "document.activeElement.matches('"+focused+"')"), item)
+	}
+}
+
+// A laptop has no room for most explanations, but two leaders would look like a bug without theirs.
+func TestALaptopExplainsTwoLeaders(t *testing.T) {
+	const (
+		layout  = `JSON.stringify($$(".actions, .stage").map(e => e.getBoundingClientRect()))`
+		isShown = `$(".spare").checkVisibility()`
+		isWhole = `(p => p.scrollHeight <= p.clientHeight &&
+			p.getBoundingClientRect().bottom <= $(".actions").getBoundingClientRect().top)($(".spare"))`
+	)
+	b := newTab(t, pages)
+	for language, sentence := range map[string]string{"en": "S3 still believes", "zh-CN": "S3已经被取代"} {
+		b.use(lowLaptop)
+		b.open("/" + language + "/playground?do=41+partition+3+4&until=282&step=190")
+		b.waitFor(`$$(".stage .leader").length === 2`)
+		assert.Contains(t, b.text(".spare"), sentence)
+		require.True(t, eval[bool](b, isShown), language)
+		assert.True(t, eval[bool](b, isWhole) && b.isUncovered(".spare"), language)
+		before := eval[string](b, layout)
+
+		b.use(small)
+		assert.False(t, eval[bool](b, isShown), "on a phone")
+
+		b.use(lowLaptop)
+		b.press(kb.Home)
+		b.waitFor("!" + isShown)
+		assert.Equal(t, before, eval[string](b, layout))
 	}
 }

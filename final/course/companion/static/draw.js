@@ -75,10 +75,38 @@ export function fit(text, width) {
   return letters.slice(0, maxLetters - 1).join("") + "…";
 }
 
-// pointerIn returns the pointer's distance from the left edge of an element, in the element's own
-// coordinates.
-export function pointerIn(element, event) {
-  return (event.clientX - element.getBoundingClientRect().x) / scaleOf(element);
+// undecided is the event with which a finger came down on a slider, for as long as that finger may
+// still turn out to be scrolling the page.
+let undecided;
+
+const minDrag = 16; // In pixels. A finger that moves less has not shown its direction.
+
+/**
+ * sliding returns the pointer handlers of a horizontal slider in an <svg>. They call slide with the
+ * pointer's x coordinate in that <svg>. A mouse counts as soon as it is pressed, but a finger only
+ * once it has tapped or moved sideways, because a browser reports the first moves of a vertical
+ * swipe before it cancels the pointer.
+ *
+ * @param {(x: number, eventType: string) => void} slide
+ */
+export function sliding(slide) {
+  function follow(event) {
+    const { type, currentTarget, pointerId, x, y } = event;
+    if (type === "pointerdown") {
+      currentTarget.setPointerCapture(pointerId);
+      undecided = event.pointerType !== "mouse" && event;
+    }
+    if (!currentTarget.hasPointerCapture(pointerId)) return;
+
+    if (undecided && type !== "pointerup") {
+      if (Math.abs(x - undecided.x) < Math.max(Math.abs(y - undecided.y), minDrag)) return;
+    }
+    undecided = null;
+
+    const svg = currentTarget.closest("svg");
+    slide((x - svg.getBoundingClientRect().x) / scaleOf(svg), type);
+  }
+  return { onpointerdown: follow, onpointermove: follow, onpointerup: follow };
 }
 
 // ---------- Geometry ----------
@@ -277,15 +305,9 @@ export function Handle({ x, y, bottom, label, stops, width, step, go }) {
   const center = clamp(x, halfWidth, width - halfWidth); // Stay inside the picture.
   const pill = { x: center - halfWidth, y: y - 14, width: 2 * halfWidth, height: 28, rx: 14 };
 
-  function drag(event) {
-    const grip = event.currentTarget;
-    if (event.type === "pointerdown") {
-      grip.setPointerCapture(event.pointerId);
-      return;
-    }
-    if (!grip.hasPointerCapture(event.pointerId)) return;
+  function drag(pointer, eventType) {
+    if (eventType !== "pointermove") return;
 
-    const pointer = pointerIn(grip.ownerSVGElement, event);
     const distance = stop => Math.abs(stop.x - pointer);
     const nearest = stops.reduce((best, stop) => (distance(stop) < distance(best) ? stop : best));
     go(nearest.step);
@@ -300,8 +322,7 @@ export function Handle({ x, y, bottom, label, stops, width, step, go }) {
       tabindex="0"
       aria-label=${label}
       aria-valuenow=${step}
-      onpointerdown=${drag}
-      onpointermove=${drag}
+      ...${sliding(drag)}
     >
       <rect class="handle" ...${pill} />
       <text x=${center} y=${y + 5} class="mid">

@@ -4,10 +4,11 @@
 //
 // The parameter "timeline" describes the request whose path the page shows, if there is one.
 
-import { html } from "./vendor/preact-htm.js";
-import { fit, Icon, Sized } from "./draw.js";
+import { html, useLayoutEffect } from "./vendor/preact-htm.js";
+import { fit, Icon, Sized, sliding } from "./draw.js";
 import { Lanes, lanesHeight, timeAt } from "./lanes.js";
 import { roleShape, say } from "./live-parts.js";
+import { $$, passFocus } from "./page.js";
 import { isSite } from "./server.js";
 
 const minDuration = 20_000;
@@ -20,6 +21,15 @@ export function Strip({ strip, at, timeline, onTime, onPause }) {
   let when = say(isSite ? "recording" : "now");
   if (at) when = say("ago", Math.round((strip.to - at) / 1000));
 
+  // In the present, the button returns to the strip, which may be below the window. The focus then
+  // moves to the last thing in view.
+  useLayoutEffect(() => {
+    passFocus(
+      "footer button",
+      $$("main > :not(footer) [tabindex], footer button").findLast(isInView),
+    );
+  }, [at]);
+
   const lanes = strip.lanes.map(lane => ({
     ...lane,
     spans: lane.spans.map(span => ({ ...span, role: roleShape(span.role) })),
@@ -30,20 +40,12 @@ export function Strip({ strip, at, timeline, onTime, onPause }) {
     const millisPerPixel = (axis.to - axis.from) / (width - 40);
     const labels = spreadOut(eventsOf(strip, timeline), strip, millisPerPixel);
 
-    function drag(event) {
-      const svg = event.currentTarget;
-      if (event.type === "pointerdown") svg.setPointerCapture(event.pointerId);
-      if (!svg.hasPointerCapture(event.pointerId)) return;
-      onTime(timeAt(event.clientX - svg.getBoundingClientRect().left, axis));
-    }
-
     return html`
       <svg
         class="picture"
         width=${width}
         height=${lanesHeight(lanes.length)}
-        onpointerdown=${drag}
-        onpointermove=${drag}
+        ...${sliding(x => onTime(timeAt(x, axis)))}
         role="slider"
         tabindex="0"
         aria-label=${say("minute")}
@@ -68,6 +70,15 @@ export function Strip({ strip, at, timeline, onTime, onPause }) {
       <${Sized}>${draw}<//>
     </footer>
   `;
+}
+
+/**
+ * isInView reports whether the center of an element is in the window, and not covered.
+ * @param {Element} element
+ */
+function isInView(element) {
+  const { x, y, width, height } = element.getBoundingClientRect();
+  return element.contains(document.elementFromPoint(x + width / 2, y + height / 2));
 }
 
 // eventsOf returns the events that get a label on the strip, in chronological order. If the request

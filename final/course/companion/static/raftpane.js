@@ -6,7 +6,7 @@
 // the page's text that selects a step of a demo.
 
 import { html } from "./vendor/preact-htm.js";
-import { Cross, Icon, Sized, classes, pointerIn, range, unique } from "./draw.js";
+import { Cross, Icon, Sized, classes, range, sliding, unique } from "./draw.js";
 import { Lanes, lanesHeight, placeOf, timeAt } from "./lanes.js";
 import { actsOf, deposedAt, inWords, nameOf } from "./raftrun.js";
 import { viewOf } from "./raftstage.js";
@@ -23,8 +23,11 @@ export function story({ run, step, place, planted, running, say }) {
   if (planted) return say("planted") + (current.broken ? "" : say("playOn"));
   if (current.story || run.fixed) return current.story ?? say("fixed");
 
+  // The class lets look.css show this explanation where it hides the others.
   const deposed = deposedAt(current);
-  if (deposed.length > 0) return say("twoLeaders", nameOf(deposed[0] + 1));
+  if (deposed.length > 0) {
+    return html`<span class="two-leaders">${say("twoLeaders", nameOf(deposed[0] + 1))}</span>`;
+  }
 
   if (running) return "";
 
@@ -201,22 +204,13 @@ export function Strip({ run, step, say, on }) {
   function draw(width) {
     const axis = { from: 0, to: last, width };
 
-    function drag(event) {
-      const svg = event.currentTarget;
-      if (event.type === "pointerdown") svg.setPointerCapture(event.pointerId);
-      if (!svg.hasPointerCapture(event.pointerId)) return;
-      const time = timeAt(pointerIn(svg, event), axis);
-      on.go(Math.round(time), false, true);
-    }
-
     return html`
       <svg
         class="picture"
         width="100%"
         height=${height}
         aria-hidden="true"
-        onpointerdown=${drag}
-        onpointermove=${drag}
+        ...${sliding(x => on.go(Math.round(timeAt(x, axis)), false, true))}
       >
         <${Lanes}
           lanes=${run.lanes}
