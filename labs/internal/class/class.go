@@ -75,6 +75,10 @@ func (c Class) Grade(ctx context.Context, dir string) (Table, error) {
 		return nil, err
 	}
 
+	// The note on a file without an owner suggests renaming it, which is wrong if the class list is damaged.
+	if table.suggestsDamagedIDs() {
+		fmt.Fprintf(c.Progress, "%s\n\n", texts.Page(c.say(texts.CheckClassList)))
+	}
 	for _, row := range table {
 		if note := cmp.Or(row.Problem, row.doubt); note != "" {
 			fmt.Fprintf(c.Progress, "%s  %s\n", report.Printable(row.name()), note)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 
 	"insideetcd/labs/internal/course"
@@ -22,17 +23,7 @@ func (c Class) checkLosses(table Table, dir string) error {
 		c.show(c.say(texts.ChangedPoints, c.Earlier.File, other))
 	}
 
-	var missing []string
-	var unowned string
-	for _, row := range table {
-		_, hadPoints := c.Earlier.Points[row.Student]
-		if row.Student == "" {
-			unowned += "\n  " + report.Printable(row.File)
-		} else if row.File == "" && hadPoints {
-			missing = append(missing, row.Student)
-		}
-	}
-
+	missing, unowned := c.unmatched(table)
 	var losses []string
 	if lower != "" {
 		losses = append(losses, c.say(texts.LowerPoints, lower))
@@ -55,24 +46,47 @@ func (c Class) checkLosses(table Table, dir string) error {
 	if losses == nil && missing == nil {
 		return nil
 	}
-	paragraphs := append(losses, c.remedies(dir, missing, unowned)...)
+	fmt.Fprintln(c.Progress)
+	paragraphs := append(losses, c.remedies(table, dir)...)
 	return texts.Errorf(texts.OutputHasMorePoints, c.Earlier.File, strings.Join(paragraphs, "\n\n"))
 }
 
-// remedies returns what the teacher should try before deleting the earlier results, in that order. It is given the
-// students who no longer have a submission in dir, and the list of the files there that have no owner.
-func (c Class) remedies(dir string, missing []string, unowned string) []string {
+// unmatched returns the students who may have had points but have no submission, and a list with a line for each
+// file that has no owner.
+func (c Class) unmatched(table Table) (missing []string, unowned string) {
+	for _, row := range table {
+		_, hadPoints := c.Earlier.Points[row.Student]
+		if row.Student == "" {
+			unowned += "\n  " + report.Printable(row.File)
+		} else if row.File == "" && (hadPoints || c.Earlier.Damaged != nil) { // a damaged row could be anybody's
+			missing = append(missing, row.Student)
+		}
+	}
+	return missing, unowned
+}
+
+// remedies returns what the teacher should try before deleting the earlier results, in that order.
+func (c Class) remedies(table Table, dir string) []string {
+	missing, unowned := c.unmatched(table)
 	remedies := []string{c.say(texts.KeepEdits, c.Subject.ID()), c.say(texts.CheckInbox, dir)}
 	if missing != nil {
 		remedies = append(remedies, c.say(texts.LostSubmissions, dir, strings.Join(missing, " ")))
 	}
-	if missing != nil && unowned != "" {
+	if table.suggestsDamagedIDs() {
 		remedies = append(remedies, c.say(texts.CheckClassList))
 	}
 	if unowned != "" {
 		remedies = append(remedies, c.say(texts.LostOwners, dir, unowned))
 	}
 	return remedies
+}
+
+// suggestsDamagedIDs reports whether a student has no submission and a file has no owner, which is what happens if a
+// spreadsheet has damaged the class list.
+func (t Table) suggestsDamagedIDs() bool {
+	lacksFile := func(r *Row) bool { return r.File == "" }
+	lacksStudent := func(r *Row) bool { return r.Student == "" }
+	return slices.ContainsFunc(t, lacksFile) && slices.ContainsFunc(t, lacksStudent)
 }
 
 func (c Class) show(note string) { fmt.Fprintf(c.Progress, "\n%s\n", texts.Page(note)) }

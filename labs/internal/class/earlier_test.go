@@ -140,7 +140,7 @@ func TestACorrectedIDDoesNotLoseItsPoints(t *testing.T) {
 	for _, inbox := range [][]string{{"bob", "ann"}, {"bob"}} { // the file is renamed, or removed like a dropout's
 		said, refused = gradeOver(t, earlier, inbox...)
 		require.False(t, refused, said)
-		require.Contains(t, said, "leave them out: amn (40) If you have corrected")
+		require.Contains(t, said, "leave them out: amn (40) If one of them was a wrong ID")
 	}
 }
 
@@ -161,10 +161,10 @@ func TestOneRefusalListsAllThatWouldBeLost(t *testing.T) {
 	said, refused := gradeOver(t, earlier, "lab-amn", "ann", "cy")
 	require.True(t, refused)
 	inOrder := []string{
-		"ann 10 -> 40", "was not replaced", "bob 40 -> 0 cy 95 -> 40", "amn (97)", `"amn,97`, `"2.02E+11,9,9,0,d,"`,
-		"by hand", "decisions.csv", "change that row",
-		"no submission in", ": bob", "spreadsheet", "no owner: lab-amn", "rename",
-		"Last, grade again", "delete", "worse version",
+		"damaged the class list", "rename it", "ann 10 -> 40", "was not replaced", "bob 40 -> 0 cy 95 -> 40", "amn (97)", `"amn,97`, `"2.02E+11,9,9,0,d,"`,
+		"by hand", "decisions.csv", "keep its penalty",
+		"no submission in", " bob ", "damaged the class list", "no owner: lab-amn", "rename",
+		"Last, grade again", "worse version", "delete",
 	}
 	for _, text := range inOrder {
 		var found bool
@@ -183,6 +183,8 @@ func TestPointsAreNeverLowered(t *testing.T) {
 		"another row was held":           {heading + "ann,?,,,a.rar,\nann,80,50,30,a,", "ann", "ann 80 -> 40"},
 		"another row is held":            {heading + "ann,80,50,30,a,", "ann ann.rar", "ann 80 -> 40"},
 		"the file was typed":             {"ID,score\nANN,80\nbob,0", "ann bob", "ann 80 -> 40"},
+		"a typed file lost its zeros":    {"id,points\n7,95", "007", "007 95 -> 40"},
+		"the headings were deleted":      {"ann,95,65,30,ann,", "ann", "ann 95 -> 40"},
 		"the results lost their zeros":   {heading + "7,97,67,30,a,", "007", "007 97 -> 40"},
 		"and the submission is gone":     {heading + "7,40,40,0,a,", "", "007 40 -> 0"},
 		"the class list lost a zero":     {heading + "0007,40,40,0,0007,", "0007", "007 40 -> 0"},
@@ -220,12 +222,31 @@ func TestAStudentWithoutPointsToLoseStillNeedsTheirSubmission(t *testing.T) {
 	}
 }
 
+func TestATitleOrAMeanIsNotTakenForALostStudent(t *testing.T) {
+	for _, earlier := range []string{"maximum,100\n" + heading + "ann,40,40,0,a,", "id,score\nann,40\nmean,40"} {
+		said, refused := gradeOver(t, earlier, "ann", "report")
+		require.False(t, refused, said)
+	}
+}
+
+// The class list has lost a zero of 0007, whose work has only just arrived. Renaming it would give it a wrong ID.
+func TestTheClassListIsSuspectedBeforeAFileIsRenamed(t *testing.T) {
+	earlier := heading + "ann,80,50,30,a,\n0007,,,,,Nothing was handed in."
+	said, _ := gradeOver(t, earlier, "ann", "0007")
+	require.Regexp(t, `^Some students .* damaged the class list.* not replaced.* damaged the class list.* rename it`, said)
+
+	said, refused := gradeOver(t, earlier, "ann", "bob", "cy", "007", "021", "0021", "202400000001", "report")
+	require.True(t, refused)
+	require.NotContains(t, said, "spreadsheet", "everybody has a submission")
+}
+
 // The ID 21 could be 021 or 0021. The file's name shows nothing, because a classmate may have used it since.
 func TestAnIDThatCannotBeComparedIsRefused(t *testing.T) {
 	for _, row := range []string{"2.02E+11,40,40,0,202400000001,", "2.02E+11,?,,,202400000001,", "21,40,40,0,021,"} {
 		said, refused := gradeOver(t, heading+row, "202400000001", "021", "0021")
 		require.True(t, refused, row)
 		require.Contains(t, said, `2A.csv:2: "`+row+`"`)
+		require.Contains(t, said, "inbox: ann bob cy 007 Put all work", "the row may be that of a student whose work is gone")
 	}
 }
 

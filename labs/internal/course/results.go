@@ -137,16 +137,17 @@ func (t table) results(file string, class roster) Results {
 			continue
 		}
 
-		student, isKnown := class.findDespiteZeros(id)
-		switch {
-		case isKnown:
-			// To cmp.Less, held points are less than any number.
-			if best, ok := results.Points[student]; !ok || cmp.Less(best, points) {
-				results.Points[student] = points
-			}
-		case class.isDamaged(id):
+		// To cmp.Less, held points are less than any number.
+		student, isMatched := class.findDespiteZeros(id)
+		best, hasPoints := results.Points[student]
+		if isMatched && (!hasPoints || cmp.Less(best, points)) {
+			results.Points[student] = points
+		}
+
+		isDamaged := class.isDamaged(id)
+		if isDamaged && !isMatched {
 			damaged = append(damaged, r)
-		case r.line > t.headings.line:
+		} else if !isDamaged && !class.has(id) && r.line > t.headings.line {
 			results.Strangers = append(results.Strangers, fmt.Sprintf("%s (%s)", id, r.cell(t.points)))
 		}
 	}
@@ -163,7 +164,13 @@ func ReadResults(file, classFile string) (Results, error) {
 	class, _ := readRoster(classFile, &notes{}) // grading has already read it
 	t, ok := readTable(file, class)
 	if !ok {
-		return readOtherResults(file, class), nil
+		// The teacher may have typed the file. If the gradebook can read it, use the same columns.
+		if s, err := readPointsSheet(file, class); err == nil {
+			t = table{sheet: s.sheet, points: s.column}
+		}
+		results := t.results(file, class)
+		results.Strangers = nil // in such a file, they may be a mean or a total
+		return results, nil
 	}
 	if t.isForAnotherClass(class) {
 		return Results{}, texts.Errorf(texts.OutputIsForAnotherClass, file, classFile)
@@ -172,16 +179,4 @@ func ReadResults(file, classFile string) (Results, error) {
 	results := t.results(file, class)
 	results.Edits = t.edits()
 	return results, t.err
-}
-
-// readOtherResults reads a file that is not one of grading's tables. It has points only if the gradebook can read them.
-func readOtherResults(file string, class roster) Results {
-	s, err := readPointsSheet(file, class)
-	if err != nil {
-		return Results{}
-	}
-
-	results := table{sheet: s.sheet, points: s.column}.results(file, class)
-	results.Strangers = nil // in such a file, they may be a mean or a total
-	return results
 }

@@ -41,13 +41,13 @@ var (
 // These texts say what grading again would lose or change, and what to do. OutputHasMorePoints encloses most of them.
 var (
 	OutputHasMorePoints = lang.Text{
-		EN: "%s was not replaced, because points in it could be lost.\n\n%s\n\nLast, grade again. If this message returns, and every change that it lists is right or is covered by your decisions, delete %[1]s and grade once more. Lower points can be right after a worse version or a new key, for example.",
-		ZH: "沒有覆蓋%s，因為裡面的分數可能會遺失。\n\n%s\n\n最後，重新評分。如果這條提示仍然出現，而列出的每一處變化都正確，或者已經寫進了decisions.csv，就刪除%[1]s，再評一次。例如，學生新交的版本更差，或者你換了金鑰，分數降低就是正常的。",
+		EN: "%s was not replaced, because points in it could be lost.\n\n%s\n\nLast, grade again. If this message returns, check every student and row that it lists. If all their new points are right, as after a worse version or a new key, or your decisions override them, delete %[1]s and grade once more.",
+		ZH: "沒有覆蓋%s，因為裡面的分數可能會遺失。\n\n%s\n\n最後，重新評分。如果這條提示仍然出現，就逐一核對它列出的學生和行。新分數都正確（例如學生新交的版本更差，或者你換了金鑰），或者已經在decisions.csv裡更正過，才刪除%[1]s，再評一次。",
 	}
 	LowerPoints    = lang.Text{EN: "These points would be lower:%s", ZH: "這些學生的分數會降低：%s"}
 	UncomparedRows = lang.Text{
-		EN: "A spreadsheet has turned these IDs in %[1]s or in the class list into numbers, so you have to compare their points with the new ones above. Also check that the work in each row was graded again:",
-		ZH: "%[1]s或名單裡的這些學號被Excel或WPS當成了數字，無法自動比較。需要你對照上面的新分數逐行核對，並確認每一行的作業這次都評到了：",
+		EN: "A spreadsheet has turned these IDs in %[1]s into numbers, so grading cannot compare their rows. Compare them yourself with the new points above:",
+		ZH: "%[1]s裡的這些學號被Excel或WPS當成了數字，無法自動比較。需要你對照上面的新分數逐行核對：",
 	}
 	EditedRows = lang.Text{
 		EN: "These rows of %[1]s seem to have been changed by hand, because their points are not the sum of their parts:",
@@ -58,31 +58,31 @@ var (
 		ZH: "表中的列有增加或移動，無法判斷哪些分數被手工改過。需要逐行核對；自己加的列如果還有用，先另外保存。",
 	}
 	KeepEdits = lang.Text{
-		EN: "First, if you had corrected any of these points by hand, enter them in decisions.csv in the same folder. Enter no other points, because a decision also overrides later versions. Use the ID that is now in the class list, and the points of the student's best row. If the student already has a decision for this assignment, change that row instead of adding one. Put your values in place of ID and POINTS:\n  id,assignment,points,penalty\n  ID,%s,POINTS,",
-		ZH: "首先，這些分數裡如果有你手工改過的，就寫進同一目錄下的decisions.csv。其他分數不要寫，因為寫進去之後，學生再交新版本也以它為準。學號以現在的名單為準；一位學生有多行的，取最高分。如果decisions.csv裡已經有這位學生這項作業的記錄，就修改那一行，不要再加一行。格式如下，ID和POINTS要換成學號和分數：\n  id,assignment,points,penalty\n  ID,%s,POINTS,",
+		EN: "First, if you had corrected any points by hand, and they should still count, enter them in decisions.csv in the same folder. Do not copy other earlier points there, because a decision also overrides later versions. If the results have several rows for that student, take the best one. If decisions.csv already has a row for the student and this assignment, change only its points, and keep its penalty. Otherwise add a row like this, with the student's correct ID and the points:\n  id,assignment,points,penalty\n  ID,%s,POINTS,",
+		ZH: "首先，你手工改過、現在仍然有效的分數，要寫進同一目錄下的decisions.csv。其他的舊分數不要抄進去，否則學生以後再交新版本，成績也不會變。如果這位學生在評分結果裡佔了幾行，就取最高的那行。如果decisions.csv裡已經有他這項作業的記錄，就只改那一行的分數，保留扣分比例；否則按下面的格式加一行，把ID和POINTS換成正確的學號和分數：\n  id,assignment,points,penalty\n  ID,%s,POINTS,",
 	}
 	CheckInbox = lang.Text{
-		EN: "Next, check that the class list is right, and that %s has the right version of everybody's work. If new points are ?, follow the note above.",
-		ZH: "其次，確認名單無誤，而且%s裡每位學生的作業都是正確的版本。新分數是?的，按上面的說明處理。",
+		EN: "Next, check that the class list is right, and that %s has the right version of everybody's work. If a submission is held, its note above says why.",
+		ZH: "其次，確認名單無誤，而且%s裡每位學生的作業都是正確的版本。如果有作業顯示為「待定」，原因見上面的說明。",
 	}
 	LostSubmissions = lang.Text{
-		EN: "These students have points, but no submission in %s: %s\nPut all work, including late work, into one folder.",
-		ZH: "這些學生有分數，%s裡卻沒有他們的作業：%s\n把所有作業（包括遲交的）放進同一個目錄。",
+		EN: "These students would get 0, because they have no submission in %s: %s\nPut all work, including late work, into one folder.",
+		ZH: "這些學生在%s裡沒有作業，會得0分：%s\n把所有作業（包括遲交的）放進同一個目錄。",
 	}
 	CheckClassList = lang.Text{
-		EN: "A spreadsheet may have damaged their IDs in the class list, for example by turning 0013 into 13. If so, format that column as text, enter the IDs again, and grade again before you rename or move any file.",
-		ZH: "他們在名單裡的學號可能被Excel或WPS改壞了，例如0013變成了13。如果是這樣，就把這一列的格式設為「文本」，重新填入學號，再重新評分，先不要改名或移走任何檔案。",
+		EN: "Some students have no submission, and some files have no owner. A spreadsheet may have damaged the class list, for example by turning 0013 into 13. If so, format that column as text, enter the IDs again, and grade again before you rename or move any file.",
+		ZH: "有的學生沒有作業，同時又有檔案找不到對應的學生。名單可能被Excel或WPS改壞了，例如0013變成了13。如果是這樣，先不要改名或移走任何檔案，而是把這一列的格式設為「文本」，重新填入學號，再重新評分。",
 	}
 	LostOwners = lang.Text{
 		EN: "These files in %s have no owner:%s\nIf a file is a student's work for this assignment, rename it to their ID, as in ID.zip, but never over another file. If that name is taken, use ID-new.zip. Move out the rest, such as a dropout's work, a report or another lab's zip.",
 		ZH: "%s裡的這些檔案找不到對應的學生：%s\n如果某個檔案是學生交的本次作業，就把它改名為「學號.zip」，但不要覆蓋別的檔案；這個名字已被佔用時，改用「學號-new.zip」。其餘的檔案移出這個目錄，例如退課學生的作業、實驗報告、其他實驗的zip檔案。",
 	}
 	DroppedIDs = lang.Text{
-		EN: "These IDs have points in %s, but are no longer in the class list, so the new results leave them out: %s\nIf you have corrected one of them, compare its points with those of the new ID.",
-		ZH: "這些學號在%s裡有分數，但已經不在名單裡，所以新的結果中沒有它們：%s\n如果其中有更正過的學號，就和新學號的分數核對一下。",
+		EN: "These IDs have points in %s, but are no longer in the class list, so the new results leave them out: %s\nIf one of them was a wrong ID that you have corrected, compare its points with those of the new ID.",
+		ZH: "這些學號在%s裡有分數，但已經不在名單裡，不會寫入新的結果：%s\n如果其中有更正過的學號，就和新學號的分數核對一下。",
 	}
 	ChangedPoints = lang.Text{
-		EN: "These points differ from the earlier ones in %s:%s\nIf you had corrected one of them by hand, enter it in decisions.csv, which grading never changes.",
-		ZH: "這些分數和%s裡原來的不同：%s\n如果其中有你手工改過的分數，就把它寫進decisions.csv，評分不會改動那個檔案。",
+		EN: "These points differ from the earlier ones in %s:%s\nIf you had corrected one of them by hand, and the earlier value should still count, enter it in decisions.csv, which grading never changes.",
+		ZH: "這些分數和%s裡原來的不同：%s\n如果其中有你手工改過的分數，而且仍然要按原來的計分，就把它寫進decisions.csv，評分不會改動那個檔案。",
 	}
 )
