@@ -45,16 +45,15 @@ func (p pages) requireAllUsed() { require.Empty(p.t, p.unused, "these blocks wer
 //
 // The script pauses the member that has the file open, and waits until all its threads have stopped. Otherwise a
 // commit could reuse a page between grep and dd, and XXXX would land on something else, such as a record's header.
+// The signals may fail, because the member may be down, or about to exit.
 func damage(database, value string) string {
 	return fmt.Sprintf(`member=$(find -L /proc/[0-9]*/fd -maxdepth 1 -samefile %[2]s 2>/dev/null | cut -d/ -f3 | uniq)
-	if [ -n "$member" ]; then
-		kill -STOP $member
-		while grep -q '^State:.[RSD]' /proc/$member/task/*/status; do sleep 0.01; done
-	fi
+	kill -STOP $member 2>/dev/null || true
+	while ps -L -o state= -p "$member" 2>/dev/null | grep -q '[RSD]'; do sleep 0.01; done
 	for offset in $(grep -abo %[1]s %[2]s | cut -d: -f1); do
 		printf XXXX | dd of=%[2]s bs=1 seek=$offset conv=notrunc status=none
 	done
-	if [ -n "$member" ]; then kill -CONT $member; fi`, value, database)
+	kill -CONT $member 2>/dev/null || true`, value, database)
 }
 
 // printLogOnFailure makes a shell print the log of the scratch member if its script fails.
