@@ -169,7 +169,8 @@ function representative(matches) {
 // a character. An English word counts as three characters. A long query, such as a line from a log,
 // has details that no entry contains, so 24 characters count as the whole of it.
 function coverage(words, match) {
-  const has = term => match.terms.includes(encodeURI(term));
+  const found = new Set(match.terms.map(decodeURI));
+  const has = term => found.has(term);
   const covered = words.flatMap(word =>
     isChinese(word)
       ? [...word].map((one, i, all) => [word, all[i - 1] + one, one + all[i + 1]].some(has))
@@ -254,5 +255,5 @@ export function search({ index, entries, wordings }, source, input) {
 
 // unique keeps only the first entry of each search result.
 function unique(entries) {
-  return [...Map.groupBy(entries, entry => resultOf(entry)).values()].map(group => group[0]);
+  return [...Map.groupBy(entries, resultOf).values()].map(group => group[0]);
 }

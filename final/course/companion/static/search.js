@@ -31,7 +31,12 @@ let entered;
 const spell = text => spellings.get(text) ?? [text];
 const join = (starts, ends) => starts.flatMap(start => ends.map(end => start + end));
 const spellEachCharacter = word => [...word].map(spell).reduce(join);
-const count = text => index.wordings.filter(wording => wording.includes(text)).length;
+
+// count returns how many entries contain a text. It remembers the result, because it has to read
+// the whole index, and every keystroke asks about the same texts again.
+const counts = {};
+const count = text =>
+  (counts[text] ??= index.wordings.filter(wording => wording.includes(text)).length);
 
 /**
  * replaceUnused replaces the other region's words in a query that is already in the page's script,
@@ -61,7 +66,7 @@ function convert(query) {
 
   // 复 is 複 in 复制 but 復 in 恢复, so choose the spelling that the pages use most, above all next
   // to its neighbors. A word may also be spelled character by character.
-  const choices = pieces.map(piece => [...spell(piece), ...spellEachCharacter(piece)]);
+  const choices = pieces.map(piece => [...new Set(spell(piece).concat(spellEachCharacter(piece)))]);
 
   return choices.reduce((before, options, i) => {
     const uses = option => {
