@@ -91,10 +91,10 @@ const minDrag = 16; // In pixels. A finger that moves less has not shown its dir
  */
 export function sliding(slide) {
   function follow(event) {
-    const { type, currentTarget, pointerId, x, y } = event;
+    const { type, currentTarget, pointerId, pointerType, x, y } = event;
     if (type === "pointerdown") {
       currentTarget.setPointerCapture(pointerId);
-      undecided = event.pointerType !== "mouse" && event;
+      undecided = pointerType !== "mouse" && event;
     }
     if (!currentTarget.hasPointerCapture(pointerId)) return;
 

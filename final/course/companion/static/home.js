@@ -148,8 +148,9 @@ async function perform(action) {
 // may follow them, because the server explains what is wrong with one that is not ASCII.
 async function send() {
   const line = ($("#welcome input")?.value ?? suggestedLine).trim().replace(/^etcdctl\s+/, "");
-  if (/^put\s/.test(line)) return put(line);
-  if (!/^get\s/.test(line)) throw new Refusal(say("onlyPut"));
+  const [verb] = line.split(/\s/);
+  if (verb === "put") return put(line);
+  if (verb !== "get") throw new Refusal(say("onlyPut"));
 
   const output = await cluster.get(line, state.status.leader);
   set({ reply: `${line} → ${valueIn(output, say)}` });

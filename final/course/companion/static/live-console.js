@@ -7,6 +7,7 @@
 // state.
 
 import { html, useLayoutEffect, useRef } from "./vendor/preact-htm.js";
+import { clamp } from "./draw.js";
 import { ask, Refusal } from "./live-ask.js";
 import { leaveToInputMethod } from "./live-guards.js";
 import { messageOf, say } from "./live-parts.js";
@@ -173,7 +174,7 @@ function Prompt({ input, state, change }) {
     if (recall.position === 0) recall.draft = input.current.value;
     const typed = lines.filter(line => line.kind === "typed").map(line => line.text);
     const history = [recall.draft, ...typed.reverse()];
-    recall.position = Math.max(0, Math.min(recall.position + step, typed.length));
+    recall.position = clamp(recall.position + step, 0, typed.length);
     input.current.value = history[recall.position];
   }
 

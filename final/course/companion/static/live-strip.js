@@ -22,11 +22,11 @@ export function Strip({ strip, at, timeline, onTime, onPause }) {
   if (at) when = say("ago", Math.round((strip.to - at) / 1000));
 
   // In the present, the button returns to the strip, which may be below the window. The focus then
-  // moves to the last thing in view.
+  // moves to the last thing in view, but not to a member's circle, where more Enters would kill it.
   useLayoutEffect(() => {
     passFocus(
       "footer button",
-      $$("main > :not(footer) [tabindex], footer button").findLast(isInView),
+      $$("main > :not(footer) [tabindex]:not([data-node]), footer button").findLast(isInView),
     );
   }, [at]);
 

@@ -8,7 +8,7 @@
 
 import { html } from "../../vendor/preact-htm.js";
 import { Arrow, Cross } from "../../draw.js";
-import { classes, descending, hue, pathThrough, point, range, widthOf } from "../../draw.js";
+import { clamp, classes, descending, hue, pathThrough, point, range, widthOf } from "../../draw.js";
 import { thing } from "../../motion.js";
 import { Chip, Label } from "../channels/parts.js";
 import { headerOf, roleNames, sentSince } from "./parts.js";
@@ -237,7 +237,7 @@ function placeOfLabel(flight, halfWidth, view) {
 
   const along = fate === "arrived" ? (y - start.y) / (end.y - start.y) : 0;
   const x = start.x + along * (end.x - start.x);
-  return point(Math.min(Math.max(halfWidth, x), view.right - halfWidth), y);
+  return point(clamp(x, halfWidth, view.right - halfWidth), y);
 }
 
 function labelOf({ line, type, term, reply }, say) {
