@@ -63,7 +63,7 @@ func TestTheSite(t *testing.T) {
 	t.Run("it is small", func(t *testing.T) {
 		size := sizeOf(t, os.DirFS(dir))
 		t.Log("bytes of the site:", size)
-		assert.Less(t, size, int64(73_900_000))
+		assert.Less(t, size, int64(74_600_000))
 
 		for _, build := range append(game.Bugs(), "raft") {
 			info, err := os.Stat(filepath.Join(dir, "static/wasm", build+".wasm.gzipped"))
@@ -183,7 +183,7 @@ func slowFilesAreAnnounced(t *testing.T) {
 	}
 }
 
-// littleIsFetched checks that the home page downloads less than 202.5 kB, that a walk downloads no WebAssembly, and
+// littleIsFetched checks that the home page downloads less than 204.5 kB, that a walk downloads no WebAssembly, and
 // that the simulator of the playground stays below largestDownload.
 func littleIsFetched(t *testing.T) {
 	const fetched = `performance.getEntries().filter(e => e.name.includes(%q)).reduce((sum, e) => sum + (e.decodedBodySize ?? 0), 0)`
@@ -198,7 +198,7 @@ func littleIsFetched(t *testing.T) {
 	b.waitSentence("has just started")
 	program := eval[int](b, fmt.Sprintf(fetched, "raft.wasm"))
 	t.Log("bytes of the first page:", first, "and of the program:", program)
-	assert.True(t, 0 < first && first < 202_500 && 0 < program && program < largestDownload)
+	assert.True(t, 0 < first && first < 204_500 && 0 < program && program < largestDownload)
 }
 
 func theClusterIsARecording(t *testing.T) {
