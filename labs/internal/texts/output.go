@@ -42,7 +42,7 @@ var (
 var (
 	OutputHasMorePoints = lang.Text{
 		EN: "%s was not replaced, because points in it could be lost.\n\n%s\n\nLast, grade again. If this message returns, check every student and row that it lists. If all their new points are right, as after a worse version or a new key, or your decisions override them, delete %[1]s and grade once more.",
-		ZH: "沒有覆蓋%s，因為裡面的分數可能會遺失。\n\n%s\n\n最後，重新評分。如果這條提示仍然出現，就逐一核對它列出的學生和行。新分數都正確（例如學生新交的版本更差，或者你換了金鑰），或者已經在decisions.csv裡更正過，才刪除%[1]s，再評一次。",
+		ZH: "沒有覆蓋%s，因為裡面的分數可能會遺失。\n\n%s\n\n最後，重新評分。如果這條提示仍然出現，就逐一核對它列出的學生和行。只有新分數都正確（例如學生新交的版本更差，或者你換了金鑰），或者已經在decisions.csv裡更正過，才刪除%[1]s，再評一次。",
 	}
 	LowerPoints    = lang.Text{EN: "These points would be lower:%s", ZH: "這些學生的分數會降低：%s"}
 	UncomparedRows = lang.Text{
@@ -83,6 +83,6 @@ var (
 	}
 	ChangedPoints = lang.Text{
 		EN: "These points differ from the earlier ones in %s:%s\nIf you had corrected one of them by hand, and the earlier value should still count, enter it in decisions.csv, which grading never changes.",
-		ZH: "這些分數和%s裡原來的不同：%s\n如果其中有你手工改過的分數，而且仍然要按原來的計分，就把它寫進decisions.csv，評分不會改動那個檔案。",
+		ZH: "這些分數和%s裡原來的不同：%s\n其中你手工改過、現在仍然有效的分數，要寫進decisions.csv，評分不會改動那個檔案。",
 	}
 )
