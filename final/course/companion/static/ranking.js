@@ -190,14 +190,16 @@ function findQuoted(wordings, query) {
 
 // findText returns the terms of a query, and the entries that contain them with the best one first.
 function findText(index, wordings, query) {
-  const words = split(query, word => correct(index, word));
+  const withoutRepeats = [...new Set(query.split(" "))].join(" ");
+  const words = split(withoutRepeats, word => correct(index, word));
 
   // Single characters take the longest to search for, and a whole sentence does not need them.
   const terms = words.flatMap(expand).filter((term, _, all) => term.length > 1 || all.length < 20);
 
   const quoted = findQuoted(wordings, query);
+  const phrase = squeeze(query);
   const hasPhrase = entry =>
-    entry.kind === "page" && terms.length > 1 && squeeze(fullTitle(entry)).includes(squeeze(query));
+    entry.kind === "page" && terms.length > 1 && squeeze(fullTitle(entry)).includes(phrase);
   const scored = index.search(
     { queries: terms },
     {
@@ -209,7 +211,12 @@ function findText(index, wordings, query) {
         (quoted.includes(id) ? quotation.weight : 1),
     },
   );
-  const matches = scored.slice(0, maxMatches).filter(match => coverage(words, match) > 0);
+
+  // A single character that is only a part of a word does not make a match.
+  const isWord = term => term.length > 1 || words.includes(term);
+  const matches = scored
+    .slice(0, maxMatches)
+    .filter(match => match.terms.map(decodeURI).some(isWord));
 
   // The query is off topic unless it is a quotation, has a word from the glossary, or is mostly
   // found in one entry.
