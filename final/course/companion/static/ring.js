@@ -6,7 +6,7 @@
 // change between two frames, by moving the shapes that are named with its function thing().
 
 import { html } from "./vendor/preact-htm.js";
-import { Cross, Disc, Drum, clamp } from "./draw.js";
+import { Cross, Disc, Drum } from "./draw.js";
 import { around, ascending, classes, hue, pathThrough, pressable, range, widthOf } from "./draw.js";
 import { thing } from "./motion.js";
 import { distanceToWall, layoutWalls, separates, sidesOf } from "./walls.js";
@@ -137,7 +137,7 @@ function layoutRing(count, width, height, small) {
     return values.map(value => margin + ((value - lowest) / span) * (size - 2 * margin));
   }
 
-  const sines = angles.map(Math.sin);
+  const sines = angles.map(angle => Math.sin(angle));
   const cosines = angles.map(angle => -Math.cos(angle));
   const xs = stretch(sines, width);
   const ys = stretch(cosines, height);
@@ -183,7 +183,7 @@ function layoutArrow(message, from, to, wall, swerves) {
   // The tip is far enough along for the load to be clear of the sender, but never beyond a wall.
   const free = wall ? Math.max(9, distanceToWall(wall, from, to) - line.gap - 8) : line.length;
   const earliest = message.load ? behind + halfWidth : 9;
-  const tip = clamp(earliest, free * message.at, free);
+  const tip = Math.min(free, Math.max(earliest, free * message.at));
   const stop = message.waits || (message.lost && !wall && !message.glides) ? tip : free;
   const arrow = { ...line, tip: message.ended ? stop : tip, stop, load: null };
   if (!message.load && message.look !== "heartbeat") return arrow;
