@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"insideetcd/ch05-wal-snap/snap"
+	"insideetcd/ch07-server/auth"
 	"insideetcd/ch08-client/clientv3"
 	"insideetcd/ch08-client/v3rpc/v3rpctest"
 	"insideetcd/final/embed"
@@ -25,6 +26,7 @@ func startIn(t *testing.T, dir string) (*embed.Etcd, error) { return startWithLo
 func startWithLogIn(t *testing.T, dir, walDir string) (*embed.Etcd, error) {
 	cfg := embed.NewConfig()
 	cfg.WalDir = walDir
+	cfg.BcryptCost = auth.MinBcryptCost // so that a sign-in beats the dial timeout even on a busy machine
 	cfg.Dir, cfg.Logger = dir, slog.New(slog.DiscardHandler)
 	cfg.ListenPeerUrls[0].Host, cfg.ListenClientUrls[0].Host = "127.0.0.1:0", "127.0.0.1:0"
 	e, err := embed.StartEtcd(cfg)
