@@ -126,7 +126,7 @@ type Results struct {
 	Edits     error    // describes what the teacher has changed by hand, or is nil
 }
 
-// results returns the points in the table, and the rows with points that belong to no student.
+// results sorts the rows that have points into those of students, those with a damaged ID, and those of strangers.
 func (t table) results(file string, class roster) Results {
 	results := Results{File: file, Points: map[string]float64{}}
 	var damaged []row
@@ -137,10 +137,9 @@ func (t table) results(file string, class roster) Results {
 			continue
 		}
 
-		// To cmp.Less, held points are less than any number.
 		student, isMatched := class.findDespiteZeros(id)
 		best, hasPoints := results.Points[student]
-		if isMatched && (!hasPoints || cmp.Less(best, points)) {
+		if isMatched && (!hasPoints || cmp.Less(best, points)) { // NaN is less than any number
 			results.Points[student] = points
 		}
 
