@@ -314,6 +314,52 @@ func TestARenewalFindsALeaseThatWasGrantedAfterATransfer(t *testing.T) {
 	}
 }
 
+// The message that tells the target to take over is delayed for almost two election timeouts. By then, the leader has
+// abandoned the transfer and has been confirmed again, but the target still campaigns and wins.
+func TestARenewalFindsALeaseThatWasGrantedAfterADelayedTransfer(t *testing.T) {
+	afterARenewal(t, func(t *testing.T, c *testCluster, old *EtcdServer, followers []*EtcdServer) {
+		target, tick := followers[0], old.Cfg.tick()
+
+		// A heartbeat is held back first. If the target times out meanwhile, that makes it a follower again.
+		c.network.SetCut(old.Cfg.Name, target.Cfg.Name, true)
+		time.Sleep(tick)
+		old.r.TransferLeadership(t.Context(), uint64(old.ID()), uint64(target.ID()))
+		time.Sleep(2*old.Cfg.ElectionTimeout() - tick)
+		_, err := old.LeaseRenew(t.Context(), 6)
+		require.NoError(t, err)
+
+		for _, s := range followers {
+			c.network.SetCut(s.Cfg.Name, old.Cfg.Name, true)
+		}
+		c.network.SetCut(old.Cfg.Name, target.Cfg.Name, false)
+		time.Sleep(10 * time.Millisecond)
+		c.cut(old)
+		require.Equal(t, target.ID(), target.Leader())
+		requireRenewalReachesSuccessor(t, c, old, target)
+	})
+}
+
+// A renewal first looks for its lease, and then checks the leadership. This test takes those two steps itself, and
+// lets the deposed leader be elected again in between. A quorum then confirms that it leads, but that proves nothing
+// about the term in which the lease was missing.
+func TestALaterTermDoesNotConfirmThatALeaseWasMissing(t *testing.T) {
+	afterARenewal(t, func(t *testing.T, c *testCluster, old *EtcdServer, followers []*EtcdServer) {
+		transferUnheard(t, c, old, followers)
+		grant(t, followers[0], 7, 600)
+		term := old.Term()
+		_, err := old.machine.Lessor().Renew(t.Context(), 7)
+		require.ErrorIs(t, err, lease.ErrLeaseNotFound)
+
+		c.heal(old)
+		time.Sleep(old.Cfg.ElectionTimeout())
+		require.NoError(t, followers[0].MoveLeader(t.Context(), old.ID()))
+		time.Sleep(old.Cfg.ElectionTimeout())
+
+		require.True(t, old.stillLeads(t.Context(), old.Term()))
+		require.False(t, old.stillLeads(t.Context(), term))
+	})
+}
+
 // A follower counts ticks. If the first one comes right after it has last heard from the leader, it can be elected
 // almost a whole tick before an election timeout has passed.
 func TestARenewalFindsALeaseThatWasGrantedAfterAnEarlyElection(t *testing.T) {
