@@ -94,7 +94,10 @@ func serve(e *embed.Etcd, o *options, environ []string, stderr io.Writer) int {
 			tell(readyState)
 			ready = nil
 		case sig := <-signals:
-			signal.Stop(signals) // let a second signal kill the process immediately
+			// Let Ctrl-C kill the process immediately. SIGTERM must not, because it often arrives
+			// twice: from the service manager, and from a start script that passes it on.
+			signal.Reset(os.Interrupt)
+
 			lg.Info("received a signal, shutting down", "signal", sig.String())
 			tell(stoppingState)
 			e.Close()

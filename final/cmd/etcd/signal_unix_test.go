@@ -4,14 +4,19 @@ package main
 
 import (
 	"net"
+	"os/signal"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials/insecure"
 
+	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch01-intro/support/testenv"
+	"insideetcd/ch08-client/v3rpc/stub"
 )
 
 // Debian's systemd unit for etcd has Type=notify, so systemd waits for these notifications.
@@ -49,6 +54,54 @@ func TestSignalsStopCleanlyWithTheirStatus(t *testing.T) {
 		require.Less(t, time.Since(start), 3*time.Second)
 		require.Contains(t, s.Log(), "msg=stopped")
 	}
+}
+
+// A service manager signals every process of a service. If a start script also passes the signal on, the server gets
+// two signals, and must still finish its shutdown. Only a user who presses Ctrl-C means to cut it short.
+func TestOnlyCtrlCCutsTheShutdownShort(t *testing.T) {
+	for _, first := range []syscall.Signal{syscall.SIGTERM, syscall.SIGINT} {
+		t.Run("SIGTERM after "+first.String(), func(t *testing.T) {
+			s, client := startShutdown(t, first)
+			require.NoError(t, s.Signal(syscall.SIGTERM))
+			require.NoError(t, client.Close())
+			<-s.Done()
+			require.Contains(t, s.Log(), "msg=stopped")
+			require.Equal(t, "signal: "+first.String(), s.ExitStatus())
+		})
+		t.Run("SIGINT after "+first.String(), func(t *testing.T) {
+			s, _ := startShutdown(t, first)
+			require.NoError(t, s.Signal(syscall.SIGINT))
+			<-s.Done()
+			require.NotContains(t, s.Log(), "msg=stopped")
+			require.Equal(t, "signal: interrupt", s.ExitStatus())
+		})
+	}
+}
+
+// startShutdown starts a server, sends it sig, and returns once the shutdown has begun. The shutdown is then waiting
+// for a call on the returned connection, whose request never arrives.
+func startShutdown(t *testing.T, sig syscall.Signal) (*server, *grpc.ClientConn) {
+	t.Helper()
+
+	// A shell's background job ignores SIGINT, and so would the server, unless this process handles the signal.
+	_, stop := signal.NotifyContext(t.Context(), syscall.SIGINT)
+	s := startServer(t)
+	stop()
+
+	client, err := grpc.NewClient("passthrough:///"+s.client, grpc.WithTransportCredentials(insecure.NewCredentials()))
+	require.NoError(t, err)
+	t.Cleanup(func() { _ = client.Close() })
+	_, err = client.NewStream(t.Context(), &grpc.StreamDesc{ClientStreams: true}, "/etcdserverpb.KV/Put")
+	require.NoError(t, err)
+
+	// The response to a later call on the same connection proves that the server has seen the first call.
+	_, err = stub.NewMaintenanceClient(client).Status(t.Context(), &pb.StatusRequest{})
+	require.NoError(t, err)
+
+	require.NoError(t, s.Signal(sig))
+	require.Eventually(t, func() bool { return strings.Contains(s.Log(), "shutting down") },
+		10*time.Second, 10*time.Millisecond)
+	return s, client
 }
 
 // The member asks a peer that never responds, so its startup would take many seconds to fail.
