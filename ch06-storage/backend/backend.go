@@ -41,7 +41,8 @@ type Backend interface {
 	// Size returns the size of the database in bytes, including free pages.
 	Size() int64
 
-	// SizeInUse is like Size, but does not count free pages.
+	// SizeInUse is like Size, but does not count free pages. A page is free as soon as a commit has
+	// released it, even if an older reader still needs it.
 	SizeInUse() int64
 
 	// ConsistentIndex returns the index of the last Raft entry that has been applied to the batch.
@@ -355,7 +356,10 @@ func (b *backend) recordSizes(tx *bolt.Tx) {
 	}
 	stats := b.db.Stats()
 	size := tx.Size()
-	inUse := size - int64(stats.FreePageN)*int64(b.db.Info().PageSize)
+
+	// Pending pages have been freed too, although bbolt does not reuse them while a reader may need them.
+	freePages := stats.FreePageN + stats.PendingPageN
+	inUse := size - int64(freePages)*int64(b.db.Info().PageSize)
 	b.size.Store(size)
 	b.sizeInUse.Store(inUse)
 	observeSizes(size, inUse, stats.OpenTxN)

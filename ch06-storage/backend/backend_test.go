@@ -362,6 +362,57 @@ func TestMaxGrowthIsAnUpperBound(t *testing.T) {
 	}
 }
 
+// bbolt calls the pages that a commit frees pending, until no reader can need them. They must not count as in use,
+// because on a quiet member no later commit would correct the size.
+func TestPagesAreNotInUseOnceACommitHasFreedThem(t *testing.T) {
+	b := newTestBackend(t)
+	for i := range 3000 {
+		b.seqPut(BucketKey, fmt.Sprintf("%04d", i), strings.Repeat("x", 1000))
+	}
+	b.ForceCommit()
+	require.InEpsilon(t, b.Size(), b.SizeInUse(), 0.05)
+
+	for i := range 2900 {
+		b.del(BucketKey, fmt.Sprintf("%04d", i))
+	}
+	b.ForceCommit()
+	require.Less(t, b.SizeInUse(), b.Size()/10)
+	b.afterCrash(t, func(again *backend) {
+		require.Equal(t, again.SizeInUse(), b.SizeInUse(), "a restart finds the same pages in use")
+	})
+}
+
+// While a reader is open, the pages that commits free cannot be reused, so every commit grows the file. Those pages
+// do not count as in use, and maxGrowth must be an upper bound without them.
+func TestMaxGrowthIsAnUpperBoundWhileAReaderHoldsFreedPages(t *testing.T) {
+	b := newTestBackend(t)
+	if initialMmap(b.cfg) == 0 {
+		t.Skip("a commit waits for readers on this system")
+	}
+	for i := range 100 {
+		b.seqPut(BucketKey, fmt.Sprintf("%03d.large", i), strings.Repeat("x", 100_000))
+	}
+	b.ForceCommit()
+	inUse := b.SizeInUse()
+	reader := b.ConcurrentReadTx()
+	defer reader.Unlock()
+
+	for round := range 5 {
+		// A small value next to each large one makes the commit rewrite all pages.
+		for i := range 100 {
+			b.put(BucketKey, fmt.Sprintf("%03d.small", i), strconv.Itoa(round))
+		}
+		pageSize := b.db.Info().PageSize
+		slack := maxGrowth(0, 0, 0, pageSize)
+		bound := maxGrowth(b.SizeInUse(), b.batch.bytes, b.batch.pending, pageSize) - slack
+		before := b.Size()
+		b.ForceCommit()
+		require.Greater(t, b.Size()-before, inUse/2)
+		require.LessOrEqual(t, b.Size()-before, bound)
+		require.InEpsilon(t, inUse, b.SizeInUse(), 0.2)
+	}
+}
+
 // MmapSizeFor must reserve enough address space that a commit within the quota never moves the memory map,
 // because moving it means waiting for readers. The test pretends that the file has reached the quota, or 2 GiB
 // if that is more, and asks about a commit of 100 changes that total 1 MiB. A quota of 0 or less means that

@@ -17,10 +17,7 @@ func playSize(story lang.Story) error {
 	// step calls do, commits, and then prints and returns the file's size.
 	step := func(name string, moment sizeMoment, do func()) int64 {
 		do()
-		for range 2 { // the pages that a commit releases count as free only after the next commit
-			s.SetConsistentIndex(s.ConsistentIndex() + 1)
-			s.Commit()
-		}
+		s.Commit()
 
 		size := float64(s.backend.Size()) / (1 << 20)
 		inUse := float64(s.backend.SizeInUse()) / (1 << 20)
