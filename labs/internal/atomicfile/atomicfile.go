@@ -1,4 +1,5 @@
-// Package atomicfile writes a file whole or not at all, so that a full disk destroys nobody's work.
+// Package atomicfile writes a file whole or not at all, so that a full disk destroys nobody's work. It can also keep a
+// copy of a file that is about to be replaced.
 package atomicfile
 
 import (

@@ -66,9 +66,8 @@ func (c Class) say(text lang.Text, args ...any) string {
 	return fmt.Sprintf(text.In(c.In), args...)
 }
 
-// Grade grades the submissions in dir, each of which is a directory or a zip file. It returns an error if the new
-// results would lose earlier points, but the journal keeps their reports. If ctx is canceled, it returns an error, and
-// saves no result that ends after that.
+// Grade grades the submissions in dir, each of which is a directory or a zip file. If ctx is canceled, it returns an
+// error, and saves no result that ends after that.
 func (c Class) Grade(ctx context.Context, dir string) (Table, error) {
 	table, err := c.collect(dir)
 	if err != nil {
@@ -97,10 +96,6 @@ func (c Class) Grade(ctx context.Context, dir string) (Table, error) {
 		if note := row.Report.TraceNote; note != "" {
 			fmt.Fprintf(c.Progress, "\n%s\n", report.Printable(row.name()+"\n"+texts.Page(note)))
 		}
-	}
-
-	if err := c.checkLosses(table, dir); err != nil {
-		return nil, err
 	}
 	return table, nil
 }

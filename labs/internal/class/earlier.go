@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/labs/internal/course"
 	"insideetcd/labs/internal/report"
 	"insideetcd/labs/internal/texts"
@@ -14,19 +15,20 @@ import (
 
 // This file compares a grading with the earlier results that it replaces.
 
-// checkLosses returns an error if replacing the earlier results with table would lose points. The submissions are in
-// dir. The last remedy is to delete the earlier results, so checkLosses shows every change, also if it refuses.
-func (c Class) checkLosses(table Table, dir string) error {
-	lower, other := c.changes(table)
+// CheckLosses returns an error if replacing the earlier results with table would lose points. The submissions are in
+// dir, and reportCommand prints the report on one of them. The last remedy is to delete the earlier results, so
+// CheckLosses shows every change, also if it refuses.
+func (c Class) CheckLosses(table Table, dir, reportCommand string) error {
+	lower, other, added := c.changes(table)
 	if other != "" {
-		// This is the only trace of an edit that lowered both a total and its parts.
+		// An edit that lowered both a total and its parts shows up only here.
 		c.show(c.say(texts.ChangedPoints, c.Earlier.File, other))
 	}
 
 	missing, unowned := c.unmatched(table)
 	var losses []string
 	if lower != "" {
-		losses = append(losses, c.say(texts.LowerPoints, lower))
+		losses = append(losses, c.say(texts.LowerPoints, lower, reportCommand))
 	}
 	if c.Earlier.Strangers != nil {
 		// A file's name changes when it is downloaded again, so any file without an owner may be a stranger's.
@@ -45,6 +47,9 @@ func (c Class) checkLosses(table Table, dir string) error {
 
 	if losses == nil && missing == nil {
 		return nil
+	}
+	if added != "" {
+		losses = append(losses, c.say(texts.AddedPoints, added))
 	}
 	fmt.Fprintln(c.Progress)
 	paragraphs := append(losses, c.remedies(table, dir)...)
@@ -91,24 +96,37 @@ func (t Table) suggestsDamagedIDs() bool {
 
 func (c Class) show(note string) { fmt.Fprintf(c.Progress, "\n%s\n", texts.Page(note)) }
 
-// changes returns two lists with a line for each student whose points differ from the earlier ones. The first has
-// those who would lose points.
-func (c Class) changes(table Table) (lower, other string) {
+// changes returns three lists of the students whose points differ from the earlier ones: those who would lose points,
+// with their notes, the others who had points, and those who had none.
+func (c Class) changes(table Table) (lower, other, added string) {
 	for _, student := range c.Students {
 		before, hadPoints := c.Earlier.Points[student]
 		after := table.pointsOf(student)
+		if !hadPoints && after > 0 {
+			added += " " + student
+		}
 		if !hadPoints || cmp.Compare(after, before) == 0 {
 			continue
 		}
 
 		line := fmt.Sprintf("\n  %s  %s -> %s", student, formatPoints(before), formatPoints(after))
 		if before > 0 && cmp.Less(after, before) { // NaN is less than any number
-			lower += line
+			lower += line + table.notesOn(student, c.In)
 		} else {
 			other += line
 		}
 	}
-	return lower, other
+	return lower, other, added
+}
+
+// notesOn returns the notes of a student's rows, wrapped and indented, with a newline before each line.
+func (t Table) notesOn(student string, in lang.Language) (text string) {
+	for _, row := range t {
+		if notes := row.notes(in); row.Student == student && len(notes) > 0 {
+			text += "\n" + texts.Page(report.Printable(strings.Join(notes, "\n")))
+		}
+	}
+	return strings.ReplaceAll(text, "\n", "\n    ")
 }
 
 // pointsOf returns the points of a student's best row, or NaN if all of their rows are held.

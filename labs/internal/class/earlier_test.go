@@ -1,9 +1,11 @@
 package class
 
 import (
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -25,7 +27,6 @@ func gradeOver(t *testing.T, earlier string, inbox ...string) (said string, refu
 	dir := t.TempDir()
 	students := []string{"ann", "bob", "cy", "007", "021", "0021", "202400000001"}
 	files := fstest.MapFS{
-		"class.csv":       {Data: []byte("id\n" + strings.Join(students, "\n"))},
 		"2A.csv":          {Data: []byte(earlier)},
 		"inbox/.DS_Store": {},
 
@@ -47,10 +48,14 @@ func gradeOver(t *testing.T, earlier string, inbox ...string) (said string, refu
 		Root: dir, Journal: filepath.Join(dir, "journal"), Progress: &shown,
 	}
 	var err error
-	c.Earlier, err = course.ReadResults(filepath.Join(dir, "2A.csv"), filepath.Join(dir, "class.csv"))
+	c.Earlier, err = course.ReadResults(filepath.Join(dir, "2A.csv"), "class.csv", students)
 	if err == nil {
 		// In virtual time, grading does not wait for a Ctrl-C.
-		synctest.Test(t, func(t *testing.T) { _, err = c.Grade(t.Context(), filepath.Join(dir, "inbox")) })
+		synctest.Test(t, func(t *testing.T) {
+			table, errGrade := c.Grade(t.Context(), filepath.Join(dir, "inbox"))
+			require.NoError(t, errGrade)
+			err = c.CheckLosses(table, "inbox", "COMMAND")
+		})
 	}
 	if err != nil {
 		shown.WriteString(err.Error())
@@ -109,7 +114,7 @@ func TestAMarkThatWasChangedByHandIsNotLost(t *testing.T) {
 		for _, headings := range []string{heading, "学号,总分,任务,保密种子,文件,备注\n", "Lab 2A\nStudent, Points,tasks,seeds,File\n"} {
 			said, refused := gradeOver(t, headings+"bob,40,30,10,b.zip,\n"+row, "ann", "bob", "007")
 			require.True(t, refused, row)
-			require.Contains(t, said, `"`+row+`" First, if you had corrected`)
+			require.Regexp(t, regexp.QuoteMeta(`"`+row+`"`)+".* First, if you had corrected", said)
 			require.NotContains(t, said, `"bob,`)
 		}
 	}
@@ -161,7 +166,7 @@ func TestOneRefusalListsAllThatWouldBeLost(t *testing.T) {
 	said, refused := gradeOver(t, earlier, "lab-amn", "ann", "cy")
 	require.True(t, refused)
 	inOrder := []string{
-		"damaged the class list", "rename it", "ann 10 -> 40", "was not replaced", "bob 40 -> 0 cy 95 -> 40", "amn (97)", `"amn,97`, `"2.02E+11,9,9,0,d,"`,
+		"damaged the class list", "rename it", "ann 10 -> 40", "was not replaced", "bob 40 -> 0 Nothing was handed in. cy 95 -> 40", "amn (97)", `"amn,97`, `"2.02E+11,9,9,0,d,"`,
 		"by hand", "decisions.csv", "keep its penalty",
 		"no submission in", " bob ", "damaged the class list", "no owner: lab-amn", "rename",
 		"Last, grade again", "worse version", "delete",
@@ -266,11 +271,34 @@ func TestGradingAfterARefusalReusesItsReports(t *testing.T) {
 		Subject: &failsOnce{}, Students: []string{"ann"}, Earlier: course.Results{Points: map[string]float64{"ann": 80}},
 		Root: clone, Journal: filepath.Join(t.TempDir(), "journal"), Progress: &shown,
 	}
-	_, err := c.Grade(t.Context(), inbox)
-	require.ErrorContains(t, err, "ann  80 -> 40")
+	table, err := c.Grade(t.Context(), inbox)
+	require.NoError(t, err)
+	require.ErrorContains(t, c.CheckLosses(table, inbox, ""), "ann  80 -> 40")
 
-	c.Earlier = course.Results{}
 	_, err = c.Grade(t.Context(), inbox)
 	require.NoError(t, err)
 	require.Contains(t, shown.String(), "ann  40 ("+texts.Resumed.EN+")")
+}
+
+// Ann's new version does not compile, Bob's work is late, and Cy has still handed in nothing.
+func TestARefusalSaysWhyPointsDropAndWhoIsWaiting(t *testing.T) {
+	graded := func(points int, notes ...string) report.Report {
+		return report.Report{Items: []report.Item{{Points: points}}, Notes: notes}
+	}
+	table := Table{
+		{Student: "ann", File: "a", Report: graded(0, "It does not compile:\n\x1b[2Jline 3")},
+		{Student: "bob", File: "b", Report: graded(80, "Bob's note")},
+		{Student: "cy", Problem: "Nothing was handed in."},
+		{Student: "di", File: "d", Report: graded(70)},
+	}
+	c := Class{
+		Subject: &failsOnce{}, Students: []string{"ann", "bob", "cy", "di"}, Progress: io.Discard,
+		Earlier: course.Results{Points: map[string]float64{"ann": 80, "di": 80}},
+	}
+
+	said := c.CheckLosses(table, "inbox", "COMMAND").Error()
+	require.Contains(t, said, "\n  ann  80 -> 0\n    It does not compile:\n    [2Jline 3\n  di  80 -> 70\nTo see")
+	require.Equal(t, 1, strings.Count(said, "\n  COMMAND\n"))
+	require.Regexp(t, `had no points before.*: bob\n`, said)
+	require.NotContains(t, said, "Bob's note")
 }

@@ -3,7 +3,8 @@
 // cli.go holds the table of commands and the helpers that they share. The commands for students, in the
 // order in which they are used, are in start.go (list, doctor, start, next, hint), check.go (check,
 // trace), run.go, reveal.go and grade.go (grade, question). The commands for running a course are in
-// course.go and gradebook.go, and those for lab authors in verify.go and bugs.go. output.go handles -o.
+// course.go, class.go (grade -all) and gradebook.go, and those for lab authors in verify.go and bugs.go.
+// output.go handles -o.
 //
 // The same commands serve "Build your own etcd", which the code calls the track. Those that work
 // differently in its workspaces are in own.go and own_check.go (check, trace).

@@ -30,6 +30,7 @@ type grading struct {
 	feedback   string // the directory for the reports of a whole class
 	lab        string // the ID of a lab, or of a stage of "Build your own etcd"
 	student    string
+	keyFile    string
 	format     string // one of report.Formats
 	output     string // the file for the results, or "" to print them
 
@@ -49,22 +50,26 @@ func runGrade(ctx context.Context, p *program, args []string) (err error) {
 	set.StringVar(&g.feedback, "feedback", "", texts.FlagFeedback.In(p.in))
 	set.StringVar(&g.lab, "lab", "", texts.FlagLab.In(p.in))
 	set.StringVar(&g.student, "student", "", texts.FlagStudent.In(p.in))
-	set.StringVar(&g.format, "format", "text", p.sprintf(texts.FlagFormat, strings.Join(report.Formats, ", ")))
+	set.StringVar(&g.format, "format", "", p.sprintf(texts.FlagFormat, strings.Join(report.Formats, ", ")))
 	level := set.String("sandbox", string(sandbox.Full), texts.FlagSandbox.In(p.in))
-	keyFile := set.String("key", "", texts.FlagKey.In(p.in))
+	set.StringVar(&g.keyFile, "key", "", texts.FlagKey.In(p.in))
 	set.StringVar(&g.output, "o", "", texts.FlagOutput.In(p.in))
 	if err := parse(set, args); err != nil {
 		return err
 	}
 
 	g.lab = cmp.Or(g.lab, set.Arg(0))
-	inputs := append(withEntries(g.all), g.submission, g.class, *keyFile)
+	inputs := append(withEntries(g.all), g.submission, g.class, g.keyFile)
 
 	// In a "Build your own etcd" workspace, the default is the highest stage that has passed.
 	if p.isTrack && g.lab == "" {
 		state, _ := lab.ReadState(os.DirFS(p.root))
 		g.lab = slices.Max(append(state.Done, track.ID+".1"))
 	}
+	if g.all != "" && course.IsCSV(g.output) {
+		g.format = cmp.Or(g.format, "csv")
+	}
+	g.format = cmp.Or(g.format, "text")
 	if !slices.Contains(report.Formats, g.format) {
 		return texts.Errorf(texts.NoFormat, g.format, strings.Join(report.Formats, ", "))
 	}
@@ -82,8 +87,8 @@ func runGrade(ctx context.Context, p *program, args []string) (err error) {
 	} else {
 		g.sandbox = cmp.Or(sandbox.Level(*level), sandbox.Full)
 	}
-	if *keyFile != "" {
-		if g.key, err = course.ReadKey(*keyFile); err != nil {
+	if g.keyFile != "" {
+		if g.key, err = course.ReadKey(g.keyFile); err != nil {
 			return err
 		}
 	}
@@ -94,17 +99,15 @@ func runGrade(ctx context.Context, p *program, args []string) (err error) {
 		g.in = p.in
 	}
 
-	write := p.gradeOne
 	if g.all != "" {
-		write = p.gradeClass
+		err = p.gradeClass(ctx, g, inputs)
+	} else {
+		err = p.writeTo(g.output, inputs, func(w io.Writer) error { return p.gradeOne(ctx, w, g) })
 	}
-	return p.writeTo(g.output, inputs, func(w io.Writer) error {
-		err := write(ctx, w, g)
-		if err != nil && ctx.Err() != nil {
-			return texts.Errorf(texts.Interrupted)
-		}
-		return err
-	})
+	if err != nil && ctx.Err() != nil {
+		return texts.Errorf(texts.Interrupted)
+	}
+	return err
 }
 
 // writeTo calls write and saves its output to file, but only if write succeeds. If file is empty, the
@@ -252,63 +255,6 @@ func (p *program) gradeOne(ctx context.Context, w io.Writer, g grading) error {
 		return err
 	}
 	return report.Write(w, g.format, r, g.in)
-}
-
-// gradeClass grades the submissions of a whole class and writes the table of results to w.
-func (p *program) gradeClass(ctx context.Context, w io.Writer, g grading) error {
-	if g.lab == "" || g.key == nil || g.class == "" || g.format == "gradescope" {
-		return texts.Errorf(texts.GradeAllUsage)
-	}
-
-	students, warnings, err := course.ReadClass(g.class, g.in)
-	if err != nil {
-		return err
-	}
-	for _, warning := range warnings {
-		fmt.Fprintln(os.Stderr, texts.Page(warning)) // the standard output may be the table
-	}
-
-	subject, err := p.subject(g)
-	if err != nil {
-		return err
-	}
-	defer subject.Close()
-	clone, err := p.clone()
-	if err != nil {
-		return err
-	}
-	if err := g.sandbox.Check(ctx); err != nil {
-		return err
-	}
-
-	c := class.Class{
-		Subject:  subject,
-		Root:     clone,
-		In:       g.in,
-		Students: students,
-		Journal:  p.cache("grades.json"),
-		Progress: os.Stderr,
-	}
-	if wouldReplace(g.output) {
-		c.Earlier, err = course.ReadResults(g.output, g.class)
-		if err != nil {
-			return err
-		}
-	}
-	table, err := c.Grade(ctx, g.all)
-	if err != nil {
-		return err
-	}
-
-	if g.feedback != "" {
-		if err := table.WriteFeedback(g.feedback, g.in); err != nil {
-			return err
-		}
-	}
-	if g.format == "csv" {
-		return table.CSV(w, g.in)
-	}
-	return table.Text(w, g.in)
 }
 
 // runQuestion implements the question command. It shows the execution trace that is generated for this

@@ -53,6 +53,9 @@ func runGradebook(_ context.Context, p *program, args []string) error {
 	if err := report.Spreadsheet(book, rows); err != nil {
 		return err
 	}
+	if err := p.keepCopy(*output); err != nil {
+		return err
+	}
 	if err := save(book.Bytes()); err != nil {
 		return err
 	}

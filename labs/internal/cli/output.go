@@ -63,6 +63,20 @@ func wouldReplace(file string) bool {
 	return err == nil && info.Mode().IsRegular() && !isStdout(info)
 }
 
+// keepCopy copies the earlier file that the output would replace, if there is one, and says where the copy is.
+func (p *program) keepCopy(file string) error {
+	if !wouldReplace(file) {
+		return nil
+	}
+
+	path, err := atomicfile.KeepCopy(file)
+	if err != nil {
+		return texts.Errorf(texts.NotCopied, file, err)
+	}
+	p.say(texts.Copied, path)
+	return nil
+}
+
 // workFiles returns the paths of the files that hold a student's work and progress. Some of them may not exist.
 func (p *program) workFiles() (paths []string) {
 	// Outside a workspace of the track, these calls fail and find no sources.

@@ -164,3 +164,35 @@ func TestTheOutputMayBeARedirectedStandardOutput(t *testing.T) {
 	fmt.Println("ann,80")
 	require.Contains(t, runs(gradeInbox, fmt.Sprint("/dev/fd/", log.Fd())), "The report is in")
 }
+
+func TestACopyIsAsPrivateAsItsOriginal(t *testing.T) {
+	if ranInChild(t) {
+		return
+	}
+
+	for _, umask := range []int{0, 0o077} {
+		runs := newCourseFolder(t)
+		write(t, "elsewhere", "book.csv", []byte("remarks"))
+		require.NoError(t, os.Symlink("elsewhere/book.csv", "link"))
+		require.NoError(t, os.Chmod("elsewhere", 0o750))
+		require.NoError(t, os.Chmod("link", 0o640))
+
+		syscall.Umask(umask)
+		runs(makeGradebook, "link")
+		for file, mode := range map[string]os.FileMode{"elsewhere/earlier": 0o750, "elsewhere/earlier/book.1.csv": 0o640} {
+			info, err := os.Stat(file)
+			require.NoError(t, err)
+			require.Equal(t, mode, info.Mode().Perm(), file)
+		}
+	}
+}
+
+// The gradebook looks for the marker only in its own folder.
+func TestTheMarkerIsBesideALinkAndTheCopyBesideItsTarget(t *testing.T) {
+	runs := newCourseFolder(t)
+	write(t, "elsewhere", "lab.csv", []byte(resultsWithPoints))
+	require.NoError(t, os.Symlink("../elsewhere/lab.csv", "points/2A.csv"))
+	runs(gradeInbox, "points/2A.csv")
+	require.FileExists(t, "points/2A.refused.txt")
+	require.FileExists(t, "elsewhere/earlier/lab.1.csv")
+}

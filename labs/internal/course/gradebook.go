@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/labs/internal/atomicfile"
 	"insideetcd/labs/internal/texts"
 )
 
@@ -61,7 +62,8 @@ func (n *notes) warnAbout(text lang.Text, rows []row) {
 // If the weights have both "exam" and something else, a last column gives the grade without the exam.
 //
 // An assignment without a file counts as 0. It is held instead if its marks could be in a file in dir that does not
-// count. That cannot be so for the class list or for otherInputs, such as the timetable.
+// count. That cannot be so for the class list or for otherInputs, such as the timetable. An assignment is also held
+// while dir has its [Marker].
 func Gradebook(
 	classFile, dir string, weights []Weight, in lang.Language, otherInputs ...string,
 ) ([][]string, []string, error) {
@@ -140,7 +142,7 @@ type book struct {
 	dir       string
 	class     roster
 	weights   []Weight
-	files     map[string]string // maps the name of each CSV file in dir, in lower case, to its path
+	files     map[string]string // maps the name of each CSV file and marker in dir, in lower case, to its path
 	strays    []string          // the paths of the files that do not count, but may have an assignment's marks
 	unfiled   []string          // the assignments that are held because of the strays
 	decisions []decision
@@ -169,9 +171,15 @@ func (b *book) open(classFile string) (err error) {
 		file, key := filepath.Join(b.dir, e.Name()), strings.ToLower(e.Name())
 		name := strings.TrimSuffix(e.Name(), filepath.Ext(e.Name()))
 		at := indexOfWeight(b.weights, name)
+		marked, isMarker := strings.CutSuffix(key, markerSuffix)
 		switch {
-		case hiddenFile.MatchString(key):
+		case hiddenFile.MatchString(key) || e.IsDir() && key == atomicfile.CopiesFolder:
 			continue
+		case isMarker:
+			if indexOfWeight(b.weights, marked) < 0 {
+				b.notes.warn(texts.Errorf(texts.MarkerMatchesNothing, file))
+				continue
+			}
 		case filepath.Ext(key) != ".csv" || b.files[key] != "":
 			b.notes.warn(texts.Errorf(texts.NotRead, file))
 			b.strays = append(b.strays, file)
@@ -210,13 +218,15 @@ func (b *book) isAccountedFor(file string, inputs []string) bool {
 func (b *book) read(w Weight) (points map[int]float64, err error) {
 	points = map[int]float64{}
 	file := b.files[strings.ToLower(w.Name)+".csv"]
+	marker := b.files[strings.ToLower(w.Name)+markerSuffix]
 	isUnfiled := file == "" && len(b.strays) > 0 && !w.IsReplacement
 	switch {
+	case marker != "":
+		b.notes.warn(texts.Errorf(texts.HeldByMarker, w.Name, marker))
+		b.holdAll(points)
 	case isUnfiled:
 		b.unfiled = append(b.unfiled, w.Name)
-		for i := range b.class.ids {
-			points[i] = held
-		}
+		b.holdAll(points)
 	case file == "":
 		b.notes.add(texts.NotGradedYet, w.Name+".csv")
 	default:
@@ -241,10 +251,16 @@ func (b *book) read(w Weight) (points map[int]float64, err error) {
 		}
 	}
 
-	if w.Percent > 0 && !isUnfiled {
+	if w.Percent > 0 && !isUnfiled && marker == "" {
 		b.nameHeldStudents(w, points)
 	}
 	return points, nil
+}
+
+func (b *book) holdAll(points map[int]float64) {
+	for i := range b.class.ids {
+		points[i] = held
+	}
 }
 
 // nameHeldStudents adds a note that says whose points for an assignment are held, and how to release them.

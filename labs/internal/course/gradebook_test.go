@@ -170,3 +170,28 @@ func TestAMistakeInADecisionIsAnError(t *testing.T) {
 		require.ErrorContains(t, err, want, decisions)
 	}
 }
+
+// Ann's points for own.3 have been decided, and Bob has only a penalty. There is no file for the exam.
+func TestAMarkerHoldsOnlyItsAssignment(t *testing.T) {
+	for marker, want := range map[string]string{
+		"own.3.refused.txt": "42.0 held",
+		"2b.Refused.TXT":    "held held",
+		"late.refused.txt":  "42.0 24.0",
+	} {
+		classDir, dir := t.TempDir(), t.TempDir()
+		require.NoError(t, os.CopyFS(classDir, fstest.MapFS{"class": {Data: []byte("id\nann\nbob\n")}}))
+		require.NoError(t, os.CopyFS(dir, fstest.MapFS{
+			"own.3.csv":   {Data: []byte("ann,100\nbob,80")},
+			DecisionsFile: {Data: []byte(decisionHeadings + "ann,own.3,70,\nbob,own.3,,50")},
+			marker:        {},
+		}))
+		weights, err := Weights("| own.3 / 2B | 60% / 40% |\n| exam | 40% |")
+		require.NoError(t, err)
+
+		rows, notes, err := Gradebook(filepath.Join(classDir, "class"), dir, weights, lang.English)
+		require.NoError(t, err)
+		require.Equal(t, want, rows[1][2]+" "+rows[2][2], marker)
+		require.Equal(t, 1, strings.Count(strings.Join(notes, "\n"), "Check: "), notes)
+		require.Contains(t, notes[len(notes)-1], marker)
+	}
+}

@@ -157,12 +157,18 @@ func (t table) results(file string, class roster) Results {
 	return results
 }
 
-// ReadResults reads a file that grading is about to replace, which may have any content. It returns an error if the
-// file is the table of another class, or a table that cannot be read to its end.
-func ReadResults(file, classFile string) (Results, error) {
-	class, _ := readRoster(classFile, &notes{}) // grading has already read it
+// ReadResults reads a file that grading is about to replace, which may have any content. The students are those in
+// classFile. It returns an error if the file is the table of another class, or if it is a table or a CSV file that
+// cannot be read to its end. For such a CSV file, the error matches texts.OutputIsUnreadable.
+func ReadResults(file, classFile string, students []string) (Results, error) {
+	class := newRoster(students)
 	t, ok := readTable(file, class)
-	if !ok {
+	switch {
+	case ok && t.isForAnotherClass(class):
+		return Results{}, texts.Errorf(texts.OutputIsForAnotherClass, file, classFile)
+	case t.err != nil && IsCSV(file):
+		return Results{}, texts.Errorf(texts.OutputIsUnreadable, file, t.err)
+	case !ok:
 		// The teacher may have typed the file. If the gradebook can read it, use the same columns.
 		if s, err := readPointsSheet(file, class); err == nil {
 			t = table{sheet: s.sheet, points: s.column}
@@ -170,9 +176,6 @@ func ReadResults(file, classFile string) (Results, error) {
 		results := t.results(file, class)
 		results.Strangers = nil // in such a file, they may be a mean or a total
 		return results, nil
-	}
-	if t.isForAnotherClass(class) {
-		return Results{}, texts.Errorf(texts.OutputIsForAnotherClass, file, classFile)
 	}
 
 	results := t.results(file, class)

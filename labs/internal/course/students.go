@@ -52,6 +52,15 @@ type roster struct {
 	isName map[string]bool // holds the names, after [squeeze]
 }
 
+// newRoster returns a roster with the given IDs, and without names.
+func newRoster(ids []string) roster {
+	class := roster{index: map[string]int{}, numbers: map[float64]bool{}, isName: map[string]bool{}}
+	for _, id := range ids {
+		class.add(id, "")
+	}
+	return class
+}
+
 // plainID removes the marks with which people and exports make a spreadsheet treat an ID as text.
 func plainID(cell string) string { return strings.Trim(cell, `'="`) }
 
@@ -194,7 +203,7 @@ func readRoster(file string, notes *notes) (roster, error) {
 		return roster{}, s.headings.errorf(texts.SeveralIDHeadings, s.headings)
 	}
 
-	class := roster{index: map[string]int{}, numbers: map[float64]bool{}, isName: map[string]bool{}}
+	class := newRoster(nil)
 	nameColumns := s.headings.columns(nameHeading)
 	var skipped []row
 	for _, r := range s.rows {

@@ -93,14 +93,20 @@ func CSV(w io.Writer, r Report) error {
 
 // formula matches text that a spreadsheet program would treat as the start of a formula. A formula can
 // even start in the middle of a cell, because in some locales the program splits cells at semicolons.
-var formula = regexp.MustCompile(`(^|[;\t\r\n])([ "]*[-=+@])`)
+var formula = regexp.MustCompile(`(^|[;\t\n])([ "]*[-=+@])`)
 
-// Spreadsheet writes lines as CSV. Some cells contain text from students, so Spreadsheet first escapes
-// anything that would be run as a formula when the teacher opens the file. It modifies lines in place.
+// controlCodes matches the control characters, except newlines and tabs. [Printable] removes more than that, such as
+// the private-use characters that some names have.
+var controlCodes = regexp.MustCompile(`[^\P{Cc}\n\t]`)
+
+// Spreadsheet writes lines as CSV. Some cells contain text from students, so Spreadsheet first removes control
+// characters, which could make the file unreadable. It then escapes anything that would be run as a formula when the
+// teacher opens the file. It modifies lines in place.
 func Spreadsheet(w io.Writer, lines [][]string) error {
 	for _, cells := range lines {
 		for i := range cells {
-			cells[i] = formula.ReplaceAllString(cells[i], "$1'$2")
+			text := controlCodes.ReplaceAllString(cells[i], "")
+			cells[i] = formula.ReplaceAllString(text, "$1'$2")
 		}
 	}
 	if err := csv.NewWriter(w).WriteAll(lines); err != nil {

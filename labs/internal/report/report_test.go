@@ -116,3 +116,10 @@ func TestACommandIsNeverSplit(t *testing.T) {
 		}
 	}
 }
+
+// The second name has a private-use character, and the third a zero-width non-joiner.
+func TestASpreadsheetHasNoControlCharacters(t *testing.T) {
+	var written strings.Builder
+	require.NoError(t, Spreadsheet(&written, [][]string{{"a\x00\r\n\tb\u0085", "王\ue000", "a\u200cb", "\x00=1", "a;\r=1"}}))
+	require.Equal(t, "\"a\n\tb\",王\ue000,a\u200cb,'=1,a;'=1\n", written.String())
+}

@@ -17,8 +17,12 @@ var (
 		ZH: "沒有寫入%s，因為這是另一項成績的檔名，而現在評的是%s。把檔案命名為%[2]s.csv。",
 	}
 	OutputIsForAnotherClass = lang.Text{
-		EN: "Nothing was graded, because %s has points, and most of its students are not in %s.\nFor another course, write the results into another folder. For sections of one course, merge their class lists and their folders of submissions, and grade them together.",
-		ZH: "沒有開始評分。%s裡已經有分數，而其中多數學生不在%s裡。\n如果是另一門課，就把結果寫到別的目錄；如果是同一門課的幾個班，就把名單合併成一份，作業放進同一個目錄，一起評分。",
+		EN: "%s was not replaced, because it has points, and most of its students are not in %s.\nFor another course, write the results into another folder. For sections of one course, merge their class lists and their folders of submissions, and grade them together.",
+		ZH: "沒有覆蓋%s，因為裡面已經有分數，而其中多數學生不在%s裡。\n如果是另一門課，就把結果寫到別的目錄；如果是同一門課的幾個班，就把名單合併成一份，作業放進同一個目錄，一起評分。",
+	}
+	OutputIsUnreadable = lang.Text{
+		EN: "%s was not replaced, because it cannot be read.\n%v\n\nIf grading wrote this file, it may have zero bytes (NUL) from a student's work, or be a text table. You can delete it and grade again, but that skips the comparison with the earlier points. So first check that the inbox has the right version of everybody's work, and enter any corrections that you had made in decisions.csv.",
+		ZH: "沒有覆蓋%s，因為無法讀取這個檔案。\n%v\n\n如果它是評分時生成的，裡面可能混入了學生作業中的空位元組（NUL），也可能是一張文字表格，而不是CSV。你可以刪除它再重新評分，但這樣就不會和原來的分數比較了。所以要先確認作業目錄裡每位學生的作業都在、版本正確，並把你手工改過的分數寫進decisions.csv。",
 	}
 	OutputIsForClass = lang.Text{
 		EN: "%s was not written, because it has the results of a whole class. To add late work, put it into the folder with the other submissions, and use -all. Otherwise give -o a path outside the folder of points.",
@@ -32,6 +36,10 @@ var (
 		EN: "%s was not written: %v\nIts folder must be writable, the disk must have room, and no other program may have it open. Fix that, and run the command again.",
 		ZH: "沒有寫入%s：%v\n檢查所在目錄是否可寫、磁碟是否已滿、檔案是否被其他程式佔用，然後重新執行命令。",
 	}
+	NotCopied = lang.Text{
+		EN: "%s was not replaced, because it could not be copied into the folder \"earlier\" beside it: %v\nThe file must be readable, both folders must be writable, the disk must have room, and no file may be named \"earlier\". Fix that, and run the command again.",
+		ZH: "沒有覆蓋%s，因為無法把它備份到旁邊的earlier目錄：%v\n檢查這個檔案是否可讀、兩個目錄是否可寫、磁碟是否已滿，以及是否有別的檔案佔用了earlier這個名字，然後重新執行命令。",
+	}
 	CannotWrite = lang.Text{
 		EN: "%s was not written: %v\nIts folder must exist and be writable, the disk must have room, and no other program may have it open. Give -o another path, or fix that and run the command again.",
 		ZH: "沒有寫入%s：%v\n檢查所在目錄是否存在且可寫、磁碟是否已滿、檔案是否被其他程式佔用，然後重新執行命令；也可以在-o後面換一個路徑。",
@@ -44,7 +52,14 @@ var (
 		EN: "%s was not replaced, because points in it could be lost.\n\n%s\n\nLast, grade again. If this message returns, check every student and row that it lists. If all their new points are right, as after a worse version or a new key, or your decisions override them, delete %[1]s and grade once more.",
 		ZH: "沒有覆蓋%s，因為裡面的分數可能會遺失。\n\n%s\n\n最後，重新評分。如果這條提示仍然出現，就逐一核對它列出的學生和行。只有新分數都正確（例如學生新交的版本更差，或者你換了金鑰），或者已經在decisions.csv裡更正過，才刪除%[1]s，再評一次。",
 	}
-	LowerPoints    = lang.Text{EN: "These points would be lower:%s", ZH: "這些學生的分數會降低：%s"}
+	LowerPoints = lang.Text{
+		EN: "These points would be lower:%s\nTo see a student's whole report, run this with their submission for FILE, and their ID:\n  %s",
+		ZH: "這些學生的分數會降低：%s\n要看某位學生的完整報告，就執行下面的命令，把FILE換成他的作業檔案，ID換成學號：\n  %s",
+	}
+	AddedPoints = lang.Text{
+		EN: "These students had no points before, and have some now, which count only once the results are replaced:%s",
+		ZH: "這些學生原來沒有分數，現在有了，但要等新的結果寫入之後才會計入成績：%s",
+	}
 	UncomparedRows = lang.Text{
 		EN: "A spreadsheet has turned these IDs in %[1]s into numbers, so grading cannot compare their rows. Compare them yourself with the new points above:",
 		ZH: "%[1]s裡的這些學號被Excel或WPS當成了數字，無法自動比較。需要你對照上面的新分數逐行核對：",
@@ -84,5 +99,34 @@ var (
 	ChangedPoints = lang.Text{
 		EN: "These points differ from the earlier ones in %s:%s\nIf you had corrected one of them by hand, and the earlier value should still count, enter it in decisions.csv, which grading never changes.",
 		ZH: "這些分數和%s裡原來的不同：%s\n其中你手工改過、現在仍然有效的分數，要寫進decisions.csv，評分不會改動那個檔案。",
+	}
+)
+
+// These texts are about the copies of the results, and about the marker that a refusal leaves.
+var (
+	Copied = lang.Text{EN: "A copy of the earlier file is in %s", ZH: "原來的檔案已備份到%s"}
+	Marker = lang.Text{
+		EN: "Grading did not replace the CSV file of this name, so the gradebook holds the assignment until `grade -all` has written it.\n",
+		ZH: "評分沒有寫入同名的CSV檔案，所以在`grade -all`成功寫入之前，這項作業在成績冊中一直是「待定」。\n",
+	}
+	MarkerLeft = lang.Text{
+		EN: "%v\n\nUntil grading has written the results, the gradebook holds everybody's points for this assignment. The file %s marks that, and grading will remove it.",
+		ZH: "%v\n\n在新的評分結果寫入之前，全班的這項作業在成績冊中都是「待定」。%s是用來標記這種情況的，寫入之後會自動刪除。",
+	}
+	MarkerNotLeft = lang.Text{
+		EN: "%v\n\nThe marker that makes the gradebook hold this assignment could not be written: %v\nThe gradebook may use outdated points, so do not rely on it until grading has written the results.",
+		ZH: "%v\n\n另外，讓這項作業顯示為「待定」的標記檔案沒能寫入：%v\n成績冊可能會用到過時的分數，所以在新的評分結果寫入之前，不要使用成績冊。",
+	}
+	MarkerNotRemoved = lang.Text{
+		EN: "The results are written, but the gradebook holds them as long as %s exists: %v\nDelete that marker yourself.",
+		ZH: "評分結果已經寫入，但只要%s還在，這項作業在成績冊中就是「待定」：%v\n需要手工刪除這個標記檔案。",
+	}
+	HeldByMarker = lang.Text{
+		EN: "%s: everybody's points are held, because the last grading did not replace the results. Grade this assignment again, with all work, including late work, in one folder.\nIf you delete %s instead, the old results count, without any work that has been handed in since. Do that only if you keep these results by hand.",
+		ZH: "%s：全班的成績待定，因為上次評分沒能寫入新的結果。把所有作業（包括遲交的）放進同一個目錄，重新給這項作業評分。\n如果只是刪除%s，成績冊就會採用舊的結果，之後交的作業都不計分。只有這項成績由你手工維護時，才可以這樣做。",
+	}
+	MarkerMatchesNothing = lang.Text{
+		EN: "%s marks a grading that did not write its results, but matches no assignment in the timetable, so it holds nothing. If those results should count, grade again, and name them after their assignment. Then delete this marker.",
+		ZH: "%s表示有一次評分沒能寫入結果，但課表裡沒有這項作業，所以沒有成績因它而待定。如果那次評分應該計入成績，就重新評分，結果檔案按作業名命名。之後可以刪除這個標記檔案。",
 	}
 )

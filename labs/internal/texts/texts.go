@@ -137,10 +137,13 @@ var (
 	}
 	FlagStudent = lang.Text{EN: "`ID` of the student", ZH: "學生的`ID`，也就是學號"}
 	FlagKey     = lang.Text{EN: "`file` that contains the teacher's secret key", ZH: "存放教師金鑰的`檔案`"}
-	FlagFormat  = lang.Text{EN: "`format` of the report: %s", ZH: "報告的`格式`：%s"}
-	FlagOutput  = lang.Text{EN: "write the report to this `file`", ZH: "把報告寫入這個`檔案`"}
-	FlagAll     = lang.Text{EN: "verify every lab, resuming an interrupted run", ZH: "驗證所有實驗；如果上次中斷了，就從中斷處繼續"}
-	FlagLabBy   = lang.Text{
+	FlagFormat  = lang.Text{
+		EN: "`format` of the report: %s (default text, or csv with -all and -o NAME.csv)",
+		ZH: "報告的`格式`：%s（預設為text；使用-all且-o的檔名以.csv結尾時，預設為csv）",
+	}
+	FlagOutput = lang.Text{EN: "write the report to this `file`", ZH: "把報告寫入這個`檔案`"}
+	FlagAll    = lang.Text{EN: "verify every lab, resuming an interrupted run", ZH: "驗證所有實驗；如果上次中斷了，就從中斷處繼續"}
+	FlagLabBy  = lang.Text{
 		EN: "verify one lab, chosen by hashing this `text` (such as a commit hash)",
 		ZH: "按這個`字串`（例如commit ID）的雜湊值抽取一個實驗來驗證",
 	}

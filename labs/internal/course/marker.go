@@ -1,0 +1,31 @@
+package course
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+)
+
+// markerSuffix ends the name of a marker, such as 6A.refused.txt. Grading leaves that file if it has not replaced
+// 6A.csv. The points in there may then be outdated, so the gradebook holds them.
+const markerSuffix = ".refused.txt"
+
+// IsCSV reports whether the name of file ends in .csv, in any letter case.
+func IsCSV(file string) bool { return strings.EqualFold(filepath.Ext(file), ".csv") }
+
+// Marker returns the path of the marker for a CSV file of results.
+func Marker(results string) string {
+	return strings.TrimSuffix(results, filepath.Ext(results)) + markerSuffix
+}
+
+// RemoveMarker removes the marker for a CSV file of results, in any letter case, if there is one.
+func RemoveMarker(results string) error {
+	dir, name := filepath.Split(Marker(results))
+	entries, err := os.ReadDir(dir + ".")
+	for _, e := range entries {
+		if err == nil && strings.EqualFold(e.Name(), name) {
+			err = os.Remove(dir + e.Name())
+		}
+	}
+	return err
+}
