@@ -47,7 +47,13 @@ func TestBadInputIsRejectedAndChangesNothing(t *testing.T) {
 			"watch", "lease grant", "lease grant soon", "lease revoke xyz", "lease timetolive 1 2",
 		},
 		"m1 rejected the request": {`put "" 1`, "put k 1 --lease=1", "get k --rev=99"},
-		aboutSpaces:               {"put\u3000k\u30001", "put k\u30001", "get\u00a0k", "lease grant\u300060"},
+		"in lower case":           {"PUT k 1", "Get k"},
+		aboutSpaces: {
+			"put\u3000k\u30001", "put k\u30001", "get\u00a0k", "lease grant\u300060",
+			"get 配置/\u3000--prefix", "put k 1\u3000--lease=1", "del k\u00a0--prefix", "get k\u3000 --prefix",
+			"put k \u3000--lease=1", "put \"k\"\u3000--lease=1", "put it's isn't\u3000--lease=1",
+			"txn if ver(\"k\") = \"1\" then put k 1\u3000--lease=1",
+		},
 	} {
 		for _, line := range lines {
 			code, text := call(t, page+"members/console", line)

@@ -97,6 +97,9 @@ func parseRequest(line string, in lang.Language) (request, error) {
 	if r.kind == "txn" {
 		return parseTxn(line, in)
 	}
+	if gluedFlag.MatchString(quotedWord.ReplaceAllString(line, " ")) {
+		return r, errors.New(otherSpace.In(in))
+	}
 
 	for _, word := range words {
 		name, _, _ := strings.Cut(word, "=")
@@ -121,6 +124,14 @@ func parseRequest(line string, in lang.Language) (request, error) {
 func hasOtherSpace(text string) bool {
 	return strings.ContainsFunc(text, func(r rune) bool { return r > unicode.MaxASCII && unicode.IsSpace(r) })
 }
+
+var (
+	// gluedFlag matches a non-ASCII space before a flag, which would make the flag a part of a key or a value.
+	gluedFlag = regexp.MustCompile(`[^ \PZ] *--`)
+
+	// quotedWord matches a word in quotes, and the space before it.
+	quotedWord = regexp.MustCompile(`\s(?:` + quoted + `|'[^']*')`)
+)
 
 // txnPattern captures the condition and the two requests of a transaction. etcdctl reads these from several lines,
 // but the console has only one. In the first request, the pattern matches each quoted word as a whole, so that an

@@ -132,6 +132,9 @@ func TestQuotedTextStaysText(t *testing.T) {
 	page := c.page()
 	for _, row := range []struct{ line, value string }{
 		{`put a "北京　上海"`, "北京　上海"},
+		{`put a 你好　世界`, "你好　世界"},
+		{`put a "北京　--上海"`, "北京　--上海"},
+		{`put a '北京　--上海'`, "北京　--上海"},
 		{`txn if ver("a") > "0" then put a "this or else that"`, "this or else that"},
 		{`txn if ver("a") = "0" then put a 'x else y' else put a "\" else z"`, `" else z`},
 		{`txn if val("a") = "\" else z" then put a it's else put a isn't`, "it's"},

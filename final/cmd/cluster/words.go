@@ -133,8 +133,8 @@ In scripts (on Windows, write curl.exe):
 	}
 
 	noRequest = lang.Text{
-		EN: "There is no request %q. Type help for a list.",
-		ZH: "不支援%q。輸入help可以看到所有請求。",
+		EN: "There is no request %q. A line begins with the request, in lower case. Type help for a list.",
+		ZH: "無法識別%q。每行要以請求的名稱開頭，而且要小寫。輸入help可以看到所有請求。",
 	}
 	otherSpace = lang.Text{
 		EN: "Not sent: a word contains a full-width or other special space. Separate the words with ASCII spaces.",

@@ -70,6 +70,8 @@ func badInputIsRejected(t *testing.T, b *liveTab) {
 	assert.Contains(t, b.enter("put kept").Text, "请求没有")
 	assert.Contains(t, b.enter("put 名字 “张 三”").Text, "英文引号")
 	assert.Contains(t, b.enter("put 名字　张三").Text, "半角空格")
+	assert.Contains(t, b.enter("get 配置/　--prefix").Text, "半角空格")
+	assert.Contains(t, b.enter("PUT a 1").Text, "小写")
 	assert.Equal(t, before.Revision, b.insist("get kept").Revision)
 }
 

@@ -94,6 +94,7 @@ func TestTheFrontDoorOfARunningCluster(t *testing.T) {
 			"put a":                 "Usage: put",
 			"put　名字　你好":             "ASCII spaces",
 			"etcdctl　get　名字":        "ASCII spaces",
+			"put a 1　--lease=1":     "ASCII spaces",
 			"put a 1 --lease=12345": "lease not found",
 		} {
 			b.typeIntoTheMap(line)
