@@ -13,7 +13,7 @@
 
 import { html, useState } from "../vendor/preact-htm.js";
 import { Cross, Handle, Part, Tile } from "../draw.js";
-import { around, clamp, classes, hue, pressable, range, sum, widthOf } from "../draw.js";
+import { around, classes, hue, pressable, range, sum, widthOf } from "../draw.js";
 import { thing } from "../motion.js";
 
 /**
@@ -137,7 +137,7 @@ function drawnBytes(records, offset) {
   const counts = records.map(({ at, size }) => {
     const count = Math.min(offset - at, size);
     const omitted = Math.max(0, size - maxDrawnBytes); // These are in the middle of the record.
-    return clamp(count, count - omitted, maxDrawnBytes / 2);
+    return Math.max(Math.min(count, maxDrawnBytes / 2), count - omitted);
   });
   return sum(counts.filter(count => count > 0));
 }
