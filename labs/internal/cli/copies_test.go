@@ -62,28 +62,32 @@ func TestCopiesAreNumberedAndNeverRepeated(t *testing.T) {
 }
 
 func TestTheAdviceToDeleteTheResultsLosesNothing(t *testing.T) {
-	for _, earlier := range []string{resultsWithPoints, resultsWithPoints + "\x00"} {
-		runs := newCourseFolder(t)
-		write(t, "points", "2A.csv", []byte(earlier))
-		require.Regexp(t, `2A.1.csv .*delete`, runs(gradeInbox, "points/2A.csv"))
-		require.Equal(t, map[string]string{"2A.1.csv": earlier}, contents(t, "points/earlier"))
+	for name, earlier := range map[string]string{"lower points": resultsWithPoints, "unreadable": resultsWithPoints + "\x00"} {
+		t.Run(name, func(t *testing.T) {
+			runs := newCourseFolder(t)
+			write(t, "points", "2A.csv", []byte(earlier))
+			require.Regexp(t, `2A.1.csv .*delete`, runs(gradeInbox, "points/2A.csv"))
+			require.Equal(t, map[string]string{"2A.1.csv": earlier}, contents(t, "points/earlier"))
+		})
 	}
 }
 
 func TestNothingIsReplacedWithoutACopy(t *testing.T) {
-	for _, earlier := range []string{resultsWithRemark, resultsWithPoints, "\x00"} {
-		runs := newCourseFolder(t)
-		write(t, ".", "earlier", []byte("a file that is in the way"))
-		write(t, ".", "2A.csv", []byte(earlier))
+	for name, earlier := range map[string]string{"accepted": resultsWithRemark, "refused": resultsWithPoints, "unreadable": "\x00"} {
+		t.Run(name, func(t *testing.T) {
+			runs := newCourseFolder(t)
+			write(t, ".", "earlier", []byte("a file that is in the way"))
+			write(t, ".", "2A.csv", []byte(earlier))
 
-		for _, command := range []string{makeGradebook, gradeInbox + " -feedback reports"} {
-			said := runs(command, "2A.csv")
-			require.Contains(t, said, "could not be copied")
-			require.NotContains(t, strings.ToLower(said), "delet")
-			require.Equal(t, earlier, string(read(t, ".", "2A.csv")))
-		}
-		require.NoDirExists(t, "reports")
-		require.FileExists(t, "2A.refused.txt")
+			for _, command := range []string{makeGradebook, gradeInbox + " -feedback reports"} {
+				said := runs(command, "2A.csv")
+				require.Contains(t, said, "could not be copied")
+				require.NotContains(t, strings.ToLower(said), "delet")
+				require.Equal(t, earlier, string(read(t, ".", "2A.csv")))
+			}
+			require.NoDirExists(t, "reports")
+			require.FileExists(t, "2A.refused.txt")
+		})
 	}
 }
 

@@ -171,19 +171,21 @@ func TestACopyIsAsPrivateAsItsOriginal(t *testing.T) {
 	}
 
 	for _, umask := range []int{0, 0o077} {
-		runs := newCourseFolder(t)
-		write(t, "elsewhere", "book.csv", []byte("remarks"))
-		require.NoError(t, os.Symlink("elsewhere/book.csv", "link"))
-		require.NoError(t, os.Chmod("elsewhere", 0o750))
-		require.NoError(t, os.Chmod("link", 0o640))
+		t.Run(fmt.Sprint("umask ", umask), func(t *testing.T) {
+			runs := newCourseFolder(t)
+			write(t, "elsewhere", "book.csv", []byte("remarks"))
+			require.NoError(t, os.Symlink("elsewhere/book.csv", "link"))
+			require.NoError(t, os.Chmod("elsewhere", 0o750))
+			require.NoError(t, os.Chmod("link", 0o640))
 
-		syscall.Umask(umask)
-		runs(makeGradebook, "link")
-		for file, mode := range map[string]os.FileMode{"elsewhere/earlier": 0o750, "elsewhere/earlier/book.1.csv": 0o640} {
-			info, err := os.Stat(file)
-			require.NoError(t, err)
-			require.Equal(t, mode, info.Mode().Perm(), file)
-		}
+			syscall.Umask(umask)
+			runs(makeGradebook, "link")
+			for file, mode := range map[string]os.FileMode{"elsewhere/earlier": 0o750, "elsewhere/earlier/book.1.csv": 0o640} {
+				info, err := os.Stat(file)
+				require.NoError(t, err)
+				require.Equal(t, mode, info.Mode().Perm(), file)
+			}
+		})
 	}
 }
 

@@ -7,8 +7,6 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"insideetcd/labs/internal/lab"
-
 	"github.com/stretchr/testify/require"
 )
 
@@ -106,7 +104,7 @@ func TestARefusalIsShownEvenWithoutItsMarker(t *testing.T) {
 	require.Regexp(t, `The report is in.*Delete that marker`, runs(gradeInbox, "2A.csv"))
 }
 
-// editingContext calls edit when grading first waits for a Ctrl-C, which is after the checks that come before it.
+// An editingContext calls edit whenever a command watches it, which grading does while it works.
 type editingContext struct {
 	context.Context
 	edit func()
@@ -123,24 +121,24 @@ func TestAnEditDuringTheGradingIsComparedAndCopied(t *testing.T) {
 		resultsWithPoints: "ann  80 -> 0",
 		"\x00":            "cannot be read",
 	} {
-		clone := newLearner(t).clone
-		newCourseFolder(t)
-		write(t, ".", "go.mod", []byte("module insideetcd\n"))
-		require.NoError(t, lab.State{Clone: clone}.Write("."))
-		stderr := captureStderr(t)
+		t.Run(want, func(t *testing.T) {
+			clone := newLearner(t).clone
+			newCourseFolder(t)
+			stderr := captureStderr(t)
 
-		ctx := &editingContext{t.Context(), func() {
-			if stderr() != "" {
-				write(t, ".", "2A.csv", []byte(edited))
-				write(t, ".", "class.csv", nil) // grading has already read it
+			ctx := &editingContext{t.Context(), func() {
+				if stderr() != "" { // grading has begun
+					write(t, ".", "2A.csv", []byte(edited))
+					write(t, ".", "class.csv", nil) // grading has already read it
+				}
+			}}
+			var said strings.Builder
+			if err := run(ctx, clone, &said, strings.Fields(gradeInbox+" -o 2A.csv")); err != nil {
+				said.WriteString(err.Error())
+				require.FileExists(t, "2A.refused.txt", said.String())
 			}
-		}}
-		var said strings.Builder
-		if err := run(ctx, ".", &said, strings.Fields(gradeInbox+" -o 2A.csv")); err != nil {
-			said.WriteString(err.Error())
-			require.FileExists(t, "2A.refused.txt", said.String())
-		}
-		require.Contains(t, said.String(), want)
-		require.Equal(t, map[string]string{"2A.1.csv": edited}, contents(t, "earlier"))
+			require.Contains(t, said.String(), want)
+			require.Equal(t, map[string]string{"2A.1.csv": edited}, contents(t, "earlier"))
+		})
 	}
 }
