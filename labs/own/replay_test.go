@@ -291,3 +291,76 @@ func TestANeedlessElectionFailsTheRunImmediately(t *testing.T) {
 		assert.Contains(t, []string{"1", "2"}, node.Term)
 	}
 }
+
+// The judge delivers some messages late, or twice. A replay that did not say so would show a message arriving after it
+// was lost.
+func TestAReplaySaysThatAMessageIsOld(t *testing.T) {
+	testenv.Long(t)
+	mistakes, err := planted.ByID(os.DirFS(clone))
+	require.NoError(t, err)
+	mistakes["counts-a-copy"] = planted.Bug{
+		Package: "ch02-raft/paper", File: "election.go",
+		Find:    "s.peer(m.From).voteGranted = true",
+		Replace: "if s.peer(m.From).voteGranted { s.becomeLeader(); return }; s.peer(m.From).voteGranted = true",
+	}
+
+	for _, c := range []struct {
+		mistake string
+		seed    uint64
+	}{
+		{"own-old-votes-count", 1},
+		{"own-old-votes-count", 1001}, // The old message arrives in the step that fails.
+		{"counts-a-copy", 1},
+	} {
+		program := build(t, classicBug{Bug: mistakes[c.mistake]})
+		_, replay := checkReplay(t, program, track.Trial{Stage: 2, Check: "chaos", Seed: c.seed})
+
+		var want, got []string
+		for i, step := range replay.Steps {
+			caption := replay.Texts[step.Sentence].EN + replay.Texts[step.Story].EN
+			if match := oldMessage.FindStringSubmatch(caption); match != nil {
+				got = append(got, fmt.Sprintf("step %d, term %s", i, match[1]))
+			}
+
+			// A message that is not old ends its flight in the step in which it arrives.
+			isNew := slices.ContainsFunc(replay.Messages, func(m record.Message) bool { return m.Ended == i && !m.Lost })
+			for _, line := range step.Lines {
+				match := arrival.FindStringSubmatch(line)
+				if match == nil {
+					continue
+				}
+				if !isNew {
+					want = append(want, fmt.Sprintf("step %d, term %s", i, match[1]))
+				}
+				isNew = false
+			}
+		}
+		assert.NotEmpty(t, want, c)
+		assert.Equal(t, want, got, c)
+	}
+}
+
+var (
+	oldMessage = regexp.MustCompile(`An old message from term (\d+) arrives`)
+	arrival    = regexp.MustCompile(`^S\d → S\d .*?term (\d+)`)
+)
+
+// The judge pads some values to more than 1,000 bytes, which would not fit into a heading.
+func TestAReplayShortensALongValue(t *testing.T) {
+	testenv.Long(t)
+	mistakes, err := planted.ByID(os.DirFS(clone))
+	require.NoError(t, err)
+	program := build(t, classicBug{Bug: mistakes["own-no-checksum"]})
+
+	_, replay := checkReplay(t, program, track.Trial{Stage: 4, Check: "chaos", Seed: 1})
+	var padded []string
+	for _, step := range replay.Steps {
+		if sentence := replay.Texts[step.Sentence].EN; strings.Contains(sentence, "....") {
+			padded = append(padded, sentence)
+		}
+	}
+	require.NotEmpty(t, padded)
+	for _, sentence := range padded {
+		assert.Less(t, len(sentence), 120, sentence)
+	}
+}

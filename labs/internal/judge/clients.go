@@ -165,7 +165,7 @@ func (r *run) attempt(op *operation) {
 
 	r.sending = op
 	printableKey := strings.ReplaceAll(op.request.Key, "\x00", `\0`)
-	summary := sim.Op{Kind: op.request.Op, Key: printableKey, New: op.request.Value}
+	summary := sim.Op{Kind: op.request.Op, Key: printableKey, New: truncate(op.request.Value, maxValueBytes)}
 	if _, isUp := r.bench.Request(uint64(op.to.id), summary); !isUp {
 		r.retryElsewhere(op)
 	}

@@ -127,7 +127,7 @@ func (d *director) transmit(f sim.Flight, isLost bool) {
 
 	d.bench.Deliver(f.Seq)
 	if d.IntN(1000) < d.rates.Repeat {
-		d.bench.Redeliver(f)
+		d.deliverOld(f)
 	}
 }
 

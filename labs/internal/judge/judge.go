@@ -201,7 +201,7 @@ func (r *run) finishRecording() {
 		EN: "This rule was broken: " + f.rule.meaning.EN,
 		ZH: "違反的規則：" + f.rule.meaning.ZH,
 	})
-	last.Story = rec.Add(lang.Text{EN: inOneLine(f.explain(lang.English)), ZH: inOneLine(f.explain(lang.Traditional))})
+	last.Story = r.caption(lang.Text{EN: inOneLine(f.explain(lang.English)), ZH: inOneLine(f.explain(lang.Traditional))})
 	last.Subject = uint64(f.node)
 	last.Routine = false
 

@@ -50,17 +50,27 @@ func (d *director) replay(m *member, limit int, matches func(oldMessage) bool) {
 	if d.oneIn(2) {
 		slices.Reverse(chosen)
 	}
-	d.redeliver(m, chosen)
+	d.redeliver(chosen)
 }
 
-// redeliver delivers the given old messages to a node.
-func (d *director) redeliver(m *member, chosen []oldMessage) {
-	m.isReplaying = true
+// redeliver delivers the given old messages, each in a move of its own.
+func (d *director) redeliver(chosen []oldMessage) {
 	for _, old := range chosen {
-		d.bench.Redeliver(old.Flight)
+		d.deliverOld(old.Flight)
 		d.endMove()
 	}
-	m.isReplaying = false
+}
+
+// deliverOld delivers a message that has already been delivered or lost. It begins a new step of the recording, because
+// the step's caption says that its message is old.
+func (d *director) deliverOld(f sim.Flight) {
+	d.collectViolation()
+	d.recordStep()
+
+	to := d.members[f.To-1]
+	to.isReplaying = true
+	d.bench.Redeliver(f)
+	to.isReplaying = false
 }
 
 // replaySome delivers a selection of old messages to a node. The judge cannot read them, so it guesses which ones might
@@ -113,7 +123,7 @@ func (d *director) replayBacklog() {
 		return old.isLost && int(old.Term) == term && !m.isTooLarge(old.Flight)
 	})
 	slices.Reverse(backlog)
-	d.redeliver(m, backlog)
+	d.redeliver(backlog)
 }
 
 // liftLimit undoes [director.limitSize], and delivers the large messages, which small ones have overtaken by now.
@@ -121,7 +131,7 @@ func (d *director) liftLimit() {
 	m := d.focus
 	large := m.recent(maxReplayed, func(old oldMessage) bool { return old.isLost && m.isTooLarge(old.Flight) })
 	d.setMaxSize(m, 0)
-	d.redeliver(m, large)
+	d.redeliver(large)
 }
 
 // provokeStaleRead sends a read to every node that believes that it leads, and to the node in focus. Except for the

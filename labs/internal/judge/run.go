@@ -72,8 +72,9 @@ type run struct {
 
 	// These fields are used only when a failure is recorded so that it can be replayed in a browser.
 	recorder  *record.Recorder
-	recorded  window // the moves to record
-	hasNews   bool   // whether the recorder has received an event since its last step
+	recorded  window   // the moves to record
+	hasNews   bool     // whether the recorder has received an event since its last step
+	preface   sentence // what to say before the caption of the next step, if anything
 	recording []byte
 }
 
@@ -207,7 +208,10 @@ func (r *run) recordGap() {
 // recordStep adds a step to the recording, if the recorder has received an event since the last one.
 func (r *run) recordStep() {
 	if r.hasNews && !r.hasFailed() {
-		r.recorder.Moved("", r.picture())
+		rec := r.recorder
+		rec.Moved("", r.picture())
+		step := &rec.Steps[len(rec.Steps)-1]
+		step.Sentence = r.caption(rec.Texts[step.Sentence])
 		r.hasNews = false
 	}
 }

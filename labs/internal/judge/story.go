@@ -12,12 +12,14 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/trace"
 	"insideetcd/ch02-raft/sim"
+	"insideetcd/ch02-raft/sim/record"
 	"insideetcd/labs/internal/track"
 	"insideetcd/labs/own/node"
 )
 
 const (
 	maxLineBytes  = 400    // longer lines in a failure report are truncated
+	maxValueBytes = 20     // longer values in a replay are truncated
 	maxStoryTurns = 20_000 // a failure report shows at most this many events and notes
 )
 
@@ -87,7 +89,18 @@ func (r *run) recordEvent(e trace.Event) {
 	if r.recorder != nil && r.recorded.first <= r.moves && r.moves <= r.recorded.last {
 		r.recorder.Event(e)
 		r.hasNews = true
+		if e.Kind == trace.Deliver && r.members[e.Node-1].isReplaying {
+			r.preface = sentence{oldArrival, []any{e.Term}}
+		}
 	}
+}
+
+// caption adds a text about the step that has just been recorded, preceded by the step's preface if it has one.
+func (r *run) caption(text lang.Text) record.Text {
+	text.EN = r.preface.in(lang.English) + text.EN
+	text.ZH = r.preface.in(lang.Traditional) + text.ZH
+	r.preface = sentence{}
+	return r.recorder.Add(text)
 }
 
 // picture returns the cluster's current state for replay in a browser.
@@ -346,6 +359,7 @@ var (
 	someOpen      = lang.Text{EN: "Only these links are open: %s", ZH: "只有這些節點之間的網路是通的：%s"}
 	clocksRun     = lang.Text{EN: "Only these clocks are running: %s", ZH: "只有這些節點的時鐘在走：%s"}
 	lateMessage   = lang.Text{EN: "← S%d (late) %s", ZH: "← S%d（遲到）%s"}
+	oldArrival    = lang.Text{EN: "An old message from term %d arrives. ", ZH: "網路送來任期%d的舊訊息。"}
 	faultsEnd     = lang.Text{EN: "All faults end.", ZH: "所有故障都結束了。"}
 	diskResumes   = lang.Text{EN: "its syncs complete again", ZH: "sync恢復正常"}
 	crashes       = lang.Text{EN: "power failure", ZH: "斷電"}

@@ -89,3 +89,19 @@ func TestAReplayShowsAllOfItsFailure(t *testing.T) {
 		assert.Zero(t, hidden, "pixels of hidden text at a width of %d", s.width)
 	}
 }
+
+// From stage 4 on, the details of a failure can quote a value of more than 1,000 characters.
+func TestAReplayWrapsALongValue(t *testing.T) {
+	replay := readReplay(t)
+	replay.Start = slices.IndexFunc(replay.Steps, func(s record.Step) bool { return s.Broken != 0 })
+	replay.Steps[replay.Start].Story = record.Text(len(replay.Texts))
+	replay.Texts = append(replay.Texts, lang.Text{EN: "put a=v1" + strings.Repeat(".", 1100)})
+
+	b := openReplay(t, replay)
+	for _, s := range []screen{lowLaptop, small} {
+		b.use(s)
+		b.waitFor(`innerWidth === %d`, s.width)
+		assert.Zero(t, b.overflow(), s)
+		assert.Zero(t, eval[int](b, `Math.max(...$$(".words > *").map(e => e.scrollWidth - e.clientWidth))`), s)
+	}
+}
