@@ -49,8 +49,8 @@ var (
 // These texts say what grading again would lose or change, and what to do. OutputHasMorePoints encloses most of them.
 var (
 	OutputHasMorePoints = lang.Text{
-		EN: "%s was not replaced, because points in it could be lost.\n\n%s\n\nLast, grade again. If this message returns, check every student and row that it lists. If all their new points are right, as after a worse version or a new key, or your decisions override them, delete %[1]s and grade once more.",
-		ZH: "沒有覆蓋%s，因為裡面的分數可能會遺失。\n\n%s\n\n最後，重新評分。如果這條提示仍然出現，就逐一核對它列出的學生和行。只有新分數都正確（例如學生新交的版本更差，或者你換了金鑰），或者已經在decisions.csv裡更正過，才刪除%[1]s，再評一次。",
+		EN: "%s was not replaced, because points in it could be lost.\n\n%s\n\nLast, grade again. If this message returns, check every student and row that it lists. If all their new points are right, as after a worse version or a new key, or your decisions override them, delete %[1]s and grade once more. Its copy keeps anything that you have typed into it.",
+		ZH: "沒有覆蓋%s，因為裡面的分數可能會遺失。\n\n%s\n\n最後，重新評分。如果這條提示仍然出現，就逐一核對它列出的學生和行。只有新分數都正確（例如學生新交的版本更差，或者你換了金鑰），或者已經在decisions.csv裡更正過，才刪除%[1]s，再評一次。你在裡面手工寫的內容，之後仍然可以在備份裡找到。",
 	}
 	LowerPoints = lang.Text{
 		EN: "These points would be lower:%s\nTo see a student's whole report, run this with their submission for FILE, and their ID:\n  %s",
