@@ -104,7 +104,7 @@ var (
 
 // These texts are about the copies of the results, and about the marker that a refusal leaves.
 var (
-	Copied = lang.Text{EN: "A copy of the earlier file is in %s", ZH: "原來的檔案已備份到%s"}
+	Copied = lang.Text{EN: "A copy of the old file, with any edits, is in %s", ZH: "原來的檔案（含手工修改）已備份到%s"}
 	Marker = lang.Text{
 		EN: "Grading did not replace the CSV file of this name, so the gradebook holds the assignment until `grade -all` has written it.\n",
 		ZH: "評分沒有寫入同名的CSV檔案，所以在`grade -all`成功寫入之前，這項作業在成績冊中一直是「待定」。\n",
@@ -122,8 +122,8 @@ var (
 		ZH: "評分結果已經寫入，但只要%s還在，這項作業在成績冊中就是「待定」：%v\n需要手工刪除這個標記檔案。",
 	}
 	HeldByMarker = lang.Text{
-		EN: "%s: everybody's points are held, because the last grading did not replace the results. Grade this assignment again, with all work, including late work, in one folder.\nIf you delete %s instead, the old results count, without any work that has been handed in since. Do that only if you keep these results by hand.",
-		ZH: "%s：全班的成績待定，因為上次評分沒能寫入新的結果。把所有作業（包括遲交的）放進同一個目錄，重新給這項作業評分。\n如果只是刪除%s，成績冊就會採用舊的結果，之後交的作業都不計分。只有這項成績由你手工維護時，才可以這樣做。",
+		EN: "%s: everybody's points are held, because the last grading did not replace the results. Grade this assignment again, with all work, including late work, in one folder, and follow the advice if grading refuses.\nIf you delete %s instead, the old results count, without any work that has been handed in since. Do that only if you keep these results by hand.",
+		ZH: "%s：全班的成績待定，因為上次評分沒能寫入新的結果。把所有作業（包括遲交的）放進同一個目錄，重新給這項作業評分；如果再次被拒絕，就按它的提示處理。\n如果只是刪除%s，成績冊就會採用舊的結果，之後交的作業都不計分。只有這項成績由你手工維護時，才可以這樣做。",
 	}
 	MarkerMatchesNothing = lang.Text{
 		EN: "%s marks a grading that did not write its results, but matches no assignment in the timetable, so it holds nothing. If those results should count, grade again, and name them after their assignment. Then delete this marker.",
