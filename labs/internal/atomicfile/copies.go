@@ -24,13 +24,17 @@ func KeepCopy(file string) (path string, err error) {
 	if err != nil {
 		return "", err
 	}
-
-	// If the folder is missing and cannot be made, findCopy reports that.
-	folder := filepath.Join(filepath.Dir(file), CopiesFolder)
 	parent, err := os.Stat(filepath.Dir(file))
-	if err == nil && os.Mkdir(folder, 0o700) == nil {
+	if err != nil {
+		return "", err
+	}
+
+	folder := filepath.Join(filepath.Dir(file), CopiesFolder)
+	if err := os.Mkdir(folder, 0o700); err == nil {
 		_ = os.Chmod(folder, parent.Mode()) // some file systems have no permissions
 		defer os.Remove(folder)             // succeeds only if it is still empty
+	} else if !os.IsExist(err) {
+		return "", err
 	}
 
 	path, exists, err := findCopy(folder, filepath.Base(file), content)
@@ -46,6 +50,9 @@ func findCopy(folder, name string, content []byte) (path string, exists bool, er
 	ext := filepath.Ext(name)
 	prefix := strings.TrimSuffix(name, ext) + "."
 	entries, err := os.ReadDir(folder)
+	if err != nil {
+		return "", false, err
+	}
 
 	highest := 0
 	for _, e := range entries {
@@ -62,5 +69,5 @@ func findCopy(folder, name string, content []byte) (path string, exists bool, er
 			return path, true, nil
 		}
 	}
-	return filepath.Join(folder, fmt.Sprint(prefix, highest+1, ext)), false, err
+	return filepath.Join(folder, fmt.Sprint(prefix, highest+1, ext)), false, nil
 }

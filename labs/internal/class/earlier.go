@@ -48,7 +48,7 @@ func (c Class) CheckLosses(table Table, dir, reportCommand string) error {
 	if losses == nil && missing == nil {
 		return nil
 	}
-	if added != "" {
+	if added != "" && c.Earlier.Damaged == nil { // a damaged row may have their earlier points
 		losses = append(losses, c.say(texts.AddedPoints, added))
 	}
 	fmt.Fprintln(c.Progress)

@@ -252,6 +252,7 @@ func TestAnIDThatCannotBeComparedIsRefused(t *testing.T) {
 		require.True(t, refused, row)
 		require.Contains(t, said, `2A.csv:2: "`+row+`"`)
 		require.Contains(t, said, "inbox: ann bob cy 007 Put all work", "the row may be that of a student whose work is gone")
+		require.NotContains(t, said, "had no points before")
 	}
 }
 

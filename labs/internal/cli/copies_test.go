@@ -98,4 +98,8 @@ func TestTheGradebookIgnoresTheFolderOfCopies(t *testing.T) {
 	write(t, "points/earlier", "exam.1.csv", []byte("ann,99"))
 	require.Equal(t, strings.Replace(before, "book1", "book2", 1), runs(makeGradebook, "book2.csv"))
 	require.Equal(t, read(t, ".", "book1.csv"), read(t, ".", "book2.csv"))
+
+	require.NoError(t, os.RemoveAll("points/earlier"))
+	write(t, "points", "earlier", []byte("ann,99"))
+	require.Contains(t, runs(makeGradebook, "book3.csv"), `earlier" was not read`, "a file of that name may have marks")
 }

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"insideetcd/labs/internal/sandbox"
+
 	"github.com/stretchr/testify/require"
 )
 
@@ -47,6 +49,16 @@ func TestTheNameOfTheResultsChoosesTheirFormat(t *testing.T) {
 		runs(withoutFormat+c.flags, c.file)
 		require.Contains(t, string(read(t, ".", c.file)), c.want)
 	}
+
+	require.NoError(t, os.Remove("inbox/visitor/answers.txt"))
+	write(t, "inbox/visitor", "election.go", []byte("not Go, so nothing has to be compiled"))
+	require.Contains(t, runs("grade -submission inbox/visitor -lab 2A -sandbox none", "one.csv"), "The report is in")
+	require.NotContains(t, string(read(t, ".", "one.csv")), "lab,student", "a single report stays text")
+}
+
+func TestTheCommandForAReportNamesOnlyAnUnusualSandbox(t *testing.T) {
+	g := grading{lab: "own.1", keyFile: "my course.key", sandbox: sandbox.Full}
+	require.Equal(t, `go run ./labs grade -submission FILE -student ID -lab own.1 -key "my course.key"`, g.reportCommand())
 }
 
 func TestTheGradebookHoldsAnAssignmentUntilItsRefusalIsSettled(t *testing.T) {

@@ -155,8 +155,8 @@ type book struct {
 // hiddenFile matches the files that an operating system or a spreadsheet program leaves in a folder.
 var hiddenFile = regexp.MustCompile(`(?i)^(\.|~\$|thumbs\.db$|desktop\.ini$)`)
 
-// open reads the class list and the decisions, and finds the files of points. It adds a weight of 0 for each of
-// those that is not in the timetable.
+// open reads the class list and the decisions, and finds the files of points and the markers. It adds a weight of 0
+// for each file of points that is not in the timetable.
 func (b *book) open(classFile string) (err error) {
 	if b.class, err = readRoster(classFile, b.notes); err != nil {
 		return err
@@ -166,20 +166,17 @@ func (b *book) open(classFile string) (err error) {
 		return fmt.Errorf("course: %w", err)
 	}
 
+	var markers []string
 	b.files = map[string]string{}
 	for _, e := range entries {
 		file, key := filepath.Join(b.dir, e.Name()), strings.ToLower(e.Name())
 		name := strings.TrimSuffix(e.Name(), filepath.Ext(e.Name()))
 		at := indexOfWeight(b.weights, name)
-		marked, isMarker := strings.CutSuffix(key, markerSuffix)
 		switch {
 		case hiddenFile.MatchString(key) || e.IsDir() && key == atomicfile.CopiesFolder:
 			continue
-		case isMarker:
-			if indexOfWeight(b.weights, marked) < 0 {
-				b.notes.warn(texts.Errorf(texts.MarkerMatchesNothing, file))
-				continue
-			}
+		case strings.HasSuffix(key, markerSuffix):
+			markers = append(markers, key)
 		case filepath.Ext(key) != ".csv" || b.files[key] != "":
 			b.notes.warn(texts.Errorf(texts.NotRead, file))
 			b.strays = append(b.strays, file)
@@ -192,6 +189,12 @@ func (b *book) open(classFile string) (err error) {
 			b.strays = append(b.strays, file)
 		}
 		b.files[key] = file
+	}
+
+	for _, key := range markers {
+		if indexOfWeight(b.weights, strings.TrimSuffix(key, markerSuffix)) < 0 {
+			b.notes.warn(texts.Errorf(texts.MarkerMatchesNothing, b.files[key]))
+		}
 	}
 
 	if file := b.files[DecisionsFile]; file != "" {

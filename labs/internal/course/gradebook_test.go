@@ -195,3 +195,14 @@ func TestAMarkerHoldsOnlyItsAssignment(t *testing.T) {
 		require.Contains(t, notes[len(notes)-1], marker)
 	}
 }
+
+func TestAMarkerOfAFileThatDoesNotCountHoldsOnlyItsColumn(t *testing.T) {
+	dir := t.TempDir()
+	require.NoError(t, os.CopyFS(dir, fstest.MapFS{
+		"class": {Data: []byte("id\nann\n")}, "late.csv": {Data: []byte("ann,80")}, "Late.refused.txt": {},
+	}))
+	rows, notes, err := Gradebook(filepath.Join(dir, "class"), dir, nil, lang.English)
+	require.NoError(t, err)
+	require.Equal(t, []string{"ann", "", "0.0", "held"}, rows[1])
+	require.Equal(t, 1, strings.Count(strings.Join(notes, "\n"), "Late.refused.txt"), notes)
+}

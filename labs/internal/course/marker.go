@@ -1,6 +1,7 @@
 package course
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -19,12 +20,12 @@ func Marker(results string) string {
 }
 
 // RemoveMarker removes the marker for a CSV file of results, in any letter case, if there is one.
-func RemoveMarker(results string) error {
+func RemoveMarker(results string) (err error) {
 	dir, name := filepath.Split(Marker(results))
-	entries, err := os.ReadDir(dir + ".")
+	entries, _ := os.ReadDir(dir + ".") // if this fails, the gradebook cannot read the folder either
 	for _, e := range entries {
-		if err == nil && strings.EqualFold(e.Name(), name) {
-			err = os.Remove(dir + e.Name())
+		if strings.EqualFold(e.Name(), name) {
+			err = errors.Join(err, os.Remove(dir+e.Name()))
 		}
 	}
 	return err
