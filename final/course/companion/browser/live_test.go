@@ -134,6 +134,7 @@ func TestTheLiveCluster(t *testing.T) {
 		{"the URL restores the view", theURLRestoresTheView},
 		{"the page says what it no longer remembers", forgottenMomentsAreReported},
 		{"the first screen says that it shows the past", theFirstScreenSaysThatItShowsThePast},
+		{"Space pauses again after Back to now", spacePausesAgainAfterBackToNow},
 		{"a swipe over the strip only scrolls", aSwipeOverTheStripOnlyScrolls},
 		{"no single key harms a member", noSingleKeyHarmsAMember},
 		{"markup from the terminal is text", markupFromTheTerminalIsText},
@@ -323,6 +324,34 @@ func theFirstScreenSaysThatItShowsThePast(t *testing.T, b *liveTab) {
 			}
 		}
 	}
+}
+
+// spacePausesAgainAfterBackToNow shows a put, whose hops and values are buttons that would take Space and Enter for
+// themselves. It then returns from the past at every scroll position.
+func spacePausesAgainAfterBackToNow(t *testing.T, b *liveTab) {
+	const hasEnded = `$$("html, main").every(e => e.scrollTop + e.clientHeight >= e.scrollHeight - 1)`
+	b.follow()
+	posts := b.posts.Load()
+	eval[any](b.tab, `document.activeElement.blur()`)
+	b.press(" ")
+
+	for _, s := range []screen{laptop, lowLaptop, small, landscape} {
+		b.resize(s.width, s.height)
+		for top, isLast := 0, false; !isLast; top += 100 {
+			where := fmt.Sprintf("Back to now at %v, scrolled by %d", s, top)
+			b.waitFor(`innerWidth === %d && $(".past")`, s.width)
+			eval[any](b.tab, fmt.Sprintf(`$$("html, main").forEach(e => e.scrollTop = %d)`, top))
+			isLast = eval[bool](b.tab, hasEnded)
+
+			b.click(".transport button")
+			b.waitFor(`!$(".past")`)
+			b.checkFocus(where)
+			require.False(t, eval[bool](b.tab, `document.activeElement.matches("[role=button], .faults button")`), where)
+			b.press(" ")
+		}
+	}
+	b.waitFor(`$(".past")`)
+	assert.Equal(t, posts, b.posts.Load())
 }
 
 // aSwipeOverTheStripOnlyScrolls checks that a finger pauses the page only by a tap or a sideways drag.

@@ -49,8 +49,8 @@ export function Keys({ view, isPast, chosen, made, onChoose }) {
   const draw = (width, height) =>
     html`<${Revisions} ...${{ keyspace, width, height, isChosen, onChoose }} />`;
   return html`
-    <figure class="keyspace">
-      <h2>${say("keys")} ${keyspace && html`<${Source} member=${member} />`}</h2>
+    <figure class="keyspace" tabindex="-1">
+      <h2 tabindex="-1">${say("keys")} ${keyspace && html`<${Source} member=${member} />`}</h2>
       ${
         keyspace
           ? html`

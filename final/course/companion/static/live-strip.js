@@ -22,11 +22,12 @@ export function Strip({ strip, at, timeline, onTime, onPause }) {
   if (at) when = say("ago", Math.round((strip.to - at) / 1000));
 
   // In the present, the button returns to the strip, which may be below the window. The focus then
-  // moves to the last thing in view, but not to a member's circle, where more Enters would kill it.
+  // moves to the last thing in view, but not to a button in a picture. That would take Space for
+  // itself, and on a member's circle, more Enters would kill the member.
   useLayoutEffect(() => {
     passFocus(
       "footer button",
-      $$("main > :not(footer) [tabindex]:not([data-node]), footer button").findLast(isInView),
+      $$("main > :not(footer) [tabindex]:not([role=button]), footer button").findLast(isInView),
     );
   }, [at]);
 

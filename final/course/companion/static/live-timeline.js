@@ -56,8 +56,8 @@ export function RequestPath({ timeline, hop, sending, onHop, onStep }) {
     html`<${Waterfall} ...${{ timeline, hop, width, height, onHop }} />`;
 
   return html`
-    <figure class="followed">
-      <h2>${title} <code>${timeline?.typed}</code>${untraced}</h2>
+    <figure class="followed" tabindex="-1">
+      <h2 tabindex="-1">${title} <code>${timeline?.typed}</code>${untraced}</h2>
       ${
         timeline
           ? html`
