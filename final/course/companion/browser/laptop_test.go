@@ -119,3 +119,20 @@ func TestALinkToCodeFoldsThePictureInALowWindow(t *testing.T) {
 		}
 	}
 }
+
+// The tabs above the code ask for code as a link does.
+func TestATabFoldsThePictureInALowWindow(t *testing.T) {
+	b := newTab(t, pagesWithEtcd(t))
+	for _, version := range []string{"ours", "book", "today"} {
+		for size, folds := range map[screen]bool{lowLaptop: true, {1440, 900}: false, small: false} {
+			b.resize(size.width, size.height)
+			b.open("/en/ch05-wal-snap/book/en/5.1.3.md#stop3")
+			b.waitSentence("")
+
+			for range 2 { // the second click must not unfold it
+				b.click("#stop3 .choice [value=" + version + "]")
+				assert.Equal(t, folds, eval[bool](b, `$("main").matches(".folded")`), "%s at %v", version, size)
+			}
+		}
+	}
+}

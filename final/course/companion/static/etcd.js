@@ -95,6 +95,9 @@ for (const button of $$(".versions .choice button")) {
 
     // In the single-column layout, the code of the earlier stops has changed its height.
     scrollBy(0, button.getBoundingClientRect().top - before);
+
+    const listings = $(`[data-version=${button.value}] .listings`, button.closest(".versions"));
+    makeRoomFor(listings ?? $("#code .lines"));
   };
 }
 
