@@ -165,12 +165,30 @@ func TestTheSearchOffersOnlyLinesThatExist(t *testing.T) {
 		"https://github.com/etcd-io/etcd/blob/main/server/etcdserver/apply.go#L636",
 		"server/storage/mvcc/kvstore.go:203",
 		"insideetcd/ch07-server/etcdserver/raft.go:203",
+		"/app/internal/store/store.go:150",
+		"github.com/hashicorp/raft/raft.go:700",
+		"/src/etcd-operator/raft/raft.go:700",
+		"https://github.com/etcd-io/etcd/blob/main/raft/raft.go#L700",
+		"2027/01/09 15:16:43 raft/log.go:203: committed",
 	} {
 		assert.Regexp(t, `\.go $`, search(frame)[0], frame)
 		assert.NotRegexp(t, `\.go:\d`, search(frame), frame)
 	}
 	assert.Equal(t, "raft/log.go ", search("go.etcd.io/etcd/raft/log.go:203")[0])
-	for _, folder := range []string{"", "./", "/home/server/etcd/", "github.com/coreos/etcd@v3.3.13+incompatible/"} {
+	for _, query := range []string{
+		"insideetcd/final/embed/etcd.go:100 +0x1a",
+		"I0109 15:16:43.390123 1 client.go:360] parsed scheme",
+	} {
+		search(query)
+		assert.NotRegexp(t, `v3\.3\.8\S*#L`, eval[string](b, `$$("#finder a").slice(0, 5).join(" ")`), query)
+	}
+	assert.Equal(t, "final/embed/etcd.go:100 #L100", search("insideetcd/final/embed/etcd.go:100 +0x1a")[0])
+	assert.Contains(t, search("15:16:43 wal/wal.go:20"), ours+":20 #L20")
+	for _, folder := range []string{
+		"", "./", "/home/server/etcd/", "github.com/coreos/etcd@v3.3.13+incompatible/",
+		"/src/ETCD/", "etcd-3.3.8/", "etcd-v3.3.8/", "etcd3.3/", "etcd@v3.3.13/", "etcd-release-3.3/", "15:16:43 etcd/",
+		"https://github.com/etcd-io/etcd/blob/v3.3.8/", "https://github.com/etcd-io/etcd/blob/release-3.3/",
+	} {
 		assert.Equal(t, "raft/raft.go:911 stepLeader #L911", search(folder + "raft/raft.go:911")[0], folder)
 	}
 	assert.Contains(t, search("./raft.go:911"), "raft/raft.go:911 stepLeader #L911")

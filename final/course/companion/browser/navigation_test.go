@@ -161,6 +161,57 @@ func TestTheFirstSearchResultIsTheRightOne(t *testing.T) {
 	}
 }
 
+// The lines are from the logs of etcd 3.4.23 and of this project's server.
+func TestALineOfALogFindsItsAnswer(t *testing.T) {
+	const (
+		refused  = "dial tcp 127.0.0.1:2380: connect: connection refused"
+		peerDown = "became inactive"
+		slowRead = "agreement among raft nodes"
+		trace    = `{"level":"info","caller":"traceutil/trace.go:171","msg":"trace[7] range","duration":"603ms","steps":[`
+		waited   = `"trace[7] 'agreement among raft nodes before linearized reading'  (duration: 402ms)"`
+		ranged   = `"trace[7] 'range keys from bolt db'  (duration: 201ms)"`
+	)
+	key := strings.Repeat("/registry/pods/default/网页-網頁", 50)
+	answers := map[string]string{
+		`2027-01-09 22:38:54.057556 W | etcdserver: read-only range request "key:\"` + key +
+			`\" " with result "range_response_count:1 size:190" took too long (603ms) to execute`: "took too long",
+
+		trace + waited + `],"step_count":1}`:                slowRead,
+		trace + ranged + "," + waited + `],"step_count":2}`: slowRead,
+		trace + strings.TrimSuffix(waited, `ms)"`):          slowRead,
+
+		`level=WARN msg="peer is still inactive" peer-id=3ea8 error="` + refused + `"`:            peerDown,
+		`{"level":"warn","msg":"peer is still inactive","error":"` + refused + `"}`:               peerDown,
+		"W | etcdserver: failed to reach the peerURL(http://m2:2380) of member (" + refused + ")": peerDown,
+		"failed to reach the peerURL(http://10.0.0.0:2380): connect: connection refused":          peerDown,
+		"W | etcdserver: cannot get the version of member 3ea8 (" + refused + ")":                 peerDown,
+		`{"level":"warn","msg":"failed to get version","error":"` + refused + `"}`:                peerDown,
+
+		`{"msg":"peer is still inactive","error":"x509: certificate has expired or is not yet valid"}`: "x509",
+		`{"msg":"peer is still inactive","error":"request cluster ID mismatch"}`:                       "cluster ID",
+		"transport: Error while dialing dial tcp 0.0.0.0:12379: connect: connection refused":           "0.0.0.0",
+	}
+	for _, language := range lang.All {
+		b := newTab(t, pages)
+		b.open("/" + language.String() + "/contents")
+		b.press("/")
+		b.waitFor(`$("#finder[open] [role=status]:empty")`)
+		firstTitle := func(line string) string {
+			eval[any](b, `$("#finder input").select()`)
+			command(b, input.InsertText, input.InsertTextParams{Text: line})
+			return eval[string](b, `$("#finder a")?.firstChild.textContent ?? ""`)
+		}
+
+		for line, want := range answers {
+			assert.Contains(t, firstTitle(line), want, "%s: %.200s", language, line)
+		}
+		for _, address := range []string{"127.0.0.1", "10.0.0.0"} {
+			line := "dial tcp " + address + ":2379: connect: connection refused: context deadline exceeded"
+			assert.Contains(t, firstTitle(line), "context deadline exceeded", language)
+		}
+	}
+}
+
 func TestTheSearchLeadsToTheAnswerItself(t *testing.T) {
 	b := newTab(t, pages)
 	b.open("/en/contents")

@@ -235,7 +235,8 @@ function findText(index, wordings, query) {
 
 // search returns the terms that it looked for, and the matching entries with the best one first.
 // Its arguments are the result of buildIndex, the entries for etcd's source, and the reader's input.
-export function search({ index, entries, wordings }, source, input) {
+// The input may be only the start of a long line, so known messages are looked for in wholeLine.
+export function search({ index, entries, wordings }, source, input, wholeLine) {
   // A Chinese input method may produce full-width digits and punctuation.
   const query = input
     .normalize("NFKC")
@@ -256,7 +257,8 @@ export function search({ index, entries, wordings }, source, input) {
   const others = looksLikeCode
     ? [names.slice(0, 2), texts.slice(0, 3), names, texts]
     : [texts.slice(0, 1), names.slice(0, 1), texts.slice(1, 10), names, texts];
-  const exact = [findMessages(entries, query), findFiles(all, query), inSections, sections];
+  const messages = findMessages(entries, wholeLine.normalize("NFKC"));
+  const exact = [messages, findFiles(all, query), inSections, sections];
   return { terms, entries: unique([...exact, ...others].flat()) };
 }
 

@@ -18,9 +18,15 @@ export const fileAndLine = /\b([\w./@+-]*?([\w.-]+\.(?:go|proto)))\b(?:[ :#L第]
 // This matches a path in etcd 3.4 or later, by the import path or by the version.
 const laterVersion = /go\.etcd\.io|(?<![\d.])3\.([4-9]|\d\d)/;
 
-// This matches the folders in which etcd 3.5 or later, or this project, has packages with the same
-// names as those of etcd 3.3.
-const otherTree = /(^|\/)(server(\/storage)?|ch0\d-[\w-]+)\/$/;
+// This matches the folders that lead to the top of etcd's source, such as "src/etcd/",
+// "etcd@v3.3.13/" and GitHub's "etcd/blob/release-3.3/".
+const etcdRoot = /etcd(([-@]|\/blob\/)?(v|release-)?\d\.[\w.+]+)?\/$/i;
+
+// A query with a time of day is a line from a log, which any program may have written.
+const timeOfDay = /\d\d:\d\d:\d\d/;
+
+// This matches the address on which a server listens to all interfaces.
+const anyAddress = /\b0\.0\.0\.0\b/;
 
 // findSections returns the lessons and walks within a section of the book, in order. For a
 // subsection that has no walk of its own, it returns those of the enclosing section.
@@ -35,8 +41,8 @@ export function findSections(entries, query) {
 }
 
 // findFiles returns an entry for each file that the query may mean. If the file has the line, the
-// entry leads to it, and names the declaration that contains it. The line is ignored if the query's
-// folders belong to another file or another version, because it would name an unrelated function.
+// entry leads to it, and names the declaration that contains it. The line is ignored if the query may
+// be about another file, program or version, because it would name an unrelated function.
 export function findFiles(entries, query) {
   const [, path, name, typedLine] = query.match(fileAndLine) ?? [];
   if (!path) return [];
@@ -48,8 +54,11 @@ export function findFiles(entries, query) {
 
     // The query may leave out folders at the start, or have more, as in a stack trace.
     const isSamePath = endsWithPath(file, path) || endsWithPath(path, file);
-    const isOtherTree = kind !== "name" && otherTree.test(path.slice(0, -file.length));
-    const line = isSamePath && !isOtherTree && !laterVersion.test(path) && typedLine;
+    const root = path.slice(0, -file.length);
+    const isBookEtcd = root
+      ? etcdRoot.test(root) && !laterVersion.test(path)
+      : !timeOfDay.test(query);
+    const line = isSamePath && (kind === "name" || isBookEtcd) && typedLine;
 
     const declared = source.filter(entry => entry.line).sort((a, b) => a.line - b.line);
     const symbol = declared.findLast(entry => entry.line <= line)?.title ?? "";
@@ -110,6 +119,9 @@ export function findMessages(entries, query) {
     (entry.quoted ?? []).flatMap(message => {
       const ending = message.split(": ").at(-1);
       if (wordsOf(ending).length < 2 || !isQuoted(ending)) return [];
+
+      // Any refused connection ends like the message about 0.0.0.0, but has another cause.
+      if (anyAddress.test(message) && !anyAddress.test(query)) return [];
 
       // A log line may cite an error that ends like another message, so prefer a whole message. Only
       // its opening quote and prefixes such as "etcdserver: " may be missing.

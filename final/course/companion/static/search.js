@@ -11,7 +11,7 @@ const message = $("[aria-live]", dialog);
 const list = $("ul", dialog);
 
 const maxResults = 20;
-const maxQueryLength = 200; // The field takes more, because most of a log line is not searched.
+const maxQueryLength = 200; // The rest of a longer line is searched only for known messages.
 const context = { before: 30, after: 60 }; // The number of characters to show around a match.
 
 // ranking is the module ranking.js. It is loaded late, so that the keys work in the meantime.
@@ -106,8 +106,8 @@ export async function fill() {
 }
 
 /**
- * withoutLogDetails reduces a line of a JSON log to its message, error and alarm, and returns any
- * other input unchanged. The line's caller would mislead, because nothing says which program or
+ * withoutLogDetails reduces a line of a JSON log to its message, error, alarm and steps, and returns
+ * any other input unchanged. The line's caller would mislead, because nothing says which program or
  * version it refers to. The line may have a prefix, lack its end, or be quoted in another log.
  * @param {string} input
  */
@@ -115,12 +115,14 @@ function withoutLogDetails(input) {
   const line = input.replaceAll("\\", "");
   if (!/"(level|caller|msg)":/.test(line)) return input;
 
-  return line.match(/(?<="(msg|error|alarm)": ?").*?(?=", ?"|"}|$)/g)?.join(" ") ?? "";
+  const values = /(?<="(msg|error|alarm)": ?").*?(?=", ?"|"}|$)|(?<="steps": ?\[").*?(?="]|$)/g;
+  return line.match(values)?.join(" ") ?? "";
 }
 
 function showResults() {
-  const query = withoutLogDetails(field.value).trim().slice(0, maxQueryLength);
-  const { terms, entries } = ranking.search(index, source ?? [], convert(query));
+  const line = withoutLogDetails(field.value).trim();
+  const query = convert(line.slice(0, maxQueryLength));
+  const { terms, entries } = ranking.search(index, source ?? [], query, line);
   const longestFirst = terms.toSorted((a, b) => b.length - a.length);
 
   message.textContent = field.value.trim() && entries.length === 0 ? dialog.dataset.nothing : "";
