@@ -11,7 +11,7 @@ var Words = map[string]lang.Text{
 	"restored":   {EN: "The rule is back:", ZH: "規則已經恢復："},
 	"score":      {EN: "Moves: {} · Par: {}", ZH: "已走{}步 · 目標{}步"},
 	"writesLeft": {EN: "Writes left: {}", ZH: "剩餘寫入次數：{}"},
-	"best":       {EN: "Your best: {}", ZH: "個人最佳：{}步"},
+	"best":       {EN: "Your best: {}", ZH: "你的最好成績：{}步"},
 	"help": {
 		EN: "Time stands still between your moves. Messages wait until you let them through.",
 		ZH: "你不動，時間就不動。訊息要等你放行才會送達。",
