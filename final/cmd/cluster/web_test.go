@@ -112,7 +112,7 @@ func TestTheLivePageWorksWithoutSources(t *testing.T) {
 	require.Contains(t, told.Entries, inside.Entry{Index: f.Index, Term: f.Term, Text: "put a"})
 
 	_, text = call(t, page+"members/console?lang=zh-TW", "rm -rf")
-	require.Contains(t, text, `不支援"rm"`)
+	require.Contains(t, text, `無法識別"rm"`)
 	code, _ := call(t, page+"members/console", "put a "+strings.Repeat("x", maxRequestBytes))
 	require.Equal(t, http.StatusRequestEntityTooLarge, code)
 
