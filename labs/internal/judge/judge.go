@@ -201,7 +201,10 @@ func (r *run) finishRecording() {
 		EN: "This rule was broken: " + f.rule.meaning.EN,
 		ZH: "違反的規則：" + f.rule.meaning.ZH,
 	})
-	last.Story = r.caption(lang.Text{EN: inOneLine(f.explain(lang.English)), ZH: inOneLine(f.explain(lang.Traditional))})
+	last.Story = r.caption(lang.Text{
+		EN: inOneLine(f.explain(lang.English)),
+		ZH: inOneLine(f.explain(lang.Traditional)),
+	})
 	last.Subject = uint64(f.node)
 	last.Routine = false
 
