@@ -87,7 +87,7 @@ func (g grading) earlierResults(c class.Class) (course.Results, error) {
 	return course.ReadResults(g.output, g.class, c.Students)
 }
 
-// writeResults writes the students' reports, and the table to w, unless replacing the earlier results could lose points.
+// writeResults writes the students' reports, and then the table to w. It refuses if that could lose earlier points.
 func (p *program) writeResults(w io.Writer, g grading, c class.Class, table class.Table) (refusal error) {
 	// Read the results again, because the teacher may have edited them during the grading.
 	c.Earlier, refusal = g.earlierResults(c)
