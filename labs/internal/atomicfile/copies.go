@@ -9,12 +9,12 @@ import (
 	"strings"
 )
 
-// CopiesFolder is the name of the folder in which [KeepCopy] keeps the copies of the files beside it.
+// CopiesFolder is the name of the folder in which [KeepCopy] keeps its copies.
 const CopiesFolder = "earlier"
 
-// KeepCopy copies file into the [CopiesFolder] beside it, after following symbolic links, and returns the path of the
-// copy. The copies of a.csv are named a.1.csv, a.2.csv and so on. If one of them already has the same content, KeepCopy
-// makes no other. It never replaces a copy, and changes nothing if it fails.
+// KeepCopy copies file into the [CopiesFolder] next to it, after following symbolic links, and returns the path of
+// the copy. The copies of a.csv are named a.1.csv, a.2.csv and so on. If one of them already has the same content,
+// KeepCopy makes no other. It never replaces a copy, and changes nothing if it fails.
 func KeepCopy(file string) (path string, err error) {
 	content, err := os.ReadFile(file)
 	if err != nil {
