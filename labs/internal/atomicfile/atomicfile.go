@@ -12,12 +12,12 @@ import (
 )
 
 // Write is like [os.WriteFile], but leaves the file as it was if it fails. It follows symbolic links, keeps the mode
-// of an existing file, and applies the umask to perm for a new one. The file's folder must be writable.
+// and the group of an existing file, and applies the umask to perm for a new one. The file's folder must be writable.
 func Write(file string, content []byte, perm fs.FileMode) error {
 	target, info, undo, err := Probe(file, perm)
 	if err == nil {
 		undo()
-		err = replaceFile(target, content, info.Mode())
+		err = replaceFile(target, content, info)
 	}
 	if err != nil {
 		return texts.Errorf(texts.NotWritten, file, err)
@@ -49,18 +49,26 @@ func Probe(file string, perm fs.FileMode) (target string, info fs.FileInfo, undo
 	return target, info, undo, err
 }
 
-// replaceFile gives file the new content, or leaves it as it was if that fails.
-func replaceFile(file string, content []byte, mode fs.FileMode) error {
+// replaceFile gives file the new content and the permissions of original, or leaves it as it was if that fails.
+func replaceFile(file string, content []byte, original fs.FileInfo) error {
 	temp, err := os.CreateTemp(filepath.Dir(file), ".labs-")
 	if err != nil {
 		return err
 	}
 	defer os.Remove(temp.Name())
 
-	_ = temp.Chmod(mode) // some file systems have no permissions
+	copyPermissions(temp.Name(), original)
 	_, err = temp.Write(content)
 	if err := errors.Join(err, temp.Sync(), temp.Close()); err != nil {
 		return err
 	}
 	return os.Rename(temp.Name(), file)
+}
+
+// copyPermissions gives the file or folder at path the group and the mode of original, as far as it can. Some file
+// systems have no permissions, and users can only choose a group that they are in. The mode is the same even then,
+// because a narrower one would lock out those who have access through an ACL.
+func copyPermissions(path string, original fs.FileInfo) {
+	_ = os.Chown(path, -1, groupOf(original))
+	_ = os.Chmod(path, original.Mode())
 }

@@ -31,8 +31,8 @@ func KeepCopy(file string) (path string, err error) {
 
 	folder := filepath.Join(filepath.Dir(file), CopiesFolder)
 	if err := os.Mkdir(folder, 0o700); err == nil {
-		_ = os.Chmod(folder, parent.Mode()) // some file systems have no permissions
-		defer os.Remove(folder)             // succeeds only if it is still empty
+		copyPermissions(folder, parent)
+		defer hideOrRemove(folder)
 	} else if !os.IsExist(err) {
 		return "", err
 	}
@@ -41,7 +41,19 @@ func KeepCopy(file string) (path string, err error) {
 	if err != nil || exists {
 		return path, err
 	}
-	return path, replaceFile(path, content, info.Mode())
+	return path, replaceFile(path, content, info)
+}
+
+// hideOrRemove removes a new folder of copies if it is empty, because the copy has failed. Otherwise it makes git
+// ignore the folder, if it can, so that no grades are committed by accident.
+func hideOrRemove(folder string) {
+	if os.Remove(folder) == nil {
+		return
+	}
+
+	ignore := filepath.Join(folder, ".gitignore")
+	_ = os.WriteFile(ignore, []byte("*\n"), 0o644)
+	_ = os.Chmod(ignore, 0o644) // whatever the umask, because an assistant's git must be able to read it too
 }
 
 // findCopy returns the path of the copy in folder that has the given content, or else the path for the next copy.

@@ -15,13 +15,14 @@ const (
 	resultsWithPoints = "student,points,tasks,file,notes\nann,80,80,ann.zip,\n"
 )
 
-// contents returns the text of each file in dir, by its name.
+// contents returns the text of each copy in dir, by its name.
 func contents(t *testing.T, dir string) map[string]string {
 	entries, _ := os.ReadDir(dir) // a missing folder has no files
 	files := map[string]string{}
 	for _, e := range entries {
 		files[e.Name()] = string(read(t, dir, e.Name()))
 	}
+	delete(files, ".gitignore")
 	return files
 }
 
@@ -58,6 +59,23 @@ func TestCopiesAreNumberedAndNeverRepeated(t *testing.T) {
 		require.Contains(t, runs(makeGradebook, "book.csv"), name)
 		want[name] = content
 		require.Equal(t, want, contents(t, "earlier"))
+	}
+}
+
+func TestOnlyANewFolderOfCopiesIsHiddenFromGit(t *testing.T) {
+	for command, file := range map[string]string{makeGradebook: "book.csv", gradeInbox: "2A.csv"} {
+		t.Run(file, func(t *testing.T) {
+			runs := newCourseFolder(t)
+			write(t, ".", file, []byte(resultsWithRemark))
+			runs(command, file)
+			require.Equal(t, "*\n", string(read(t, "earlier", ".gitignore")))
+
+			// A folder that exists may be the teacher's own.
+			require.NoError(t, os.Remove("earlier/.gitignore"))
+			runs(command, file)
+			require.Len(t, contents(t, "earlier"), 2)
+			require.NoFileExists(t, "earlier/.gitignore")
+		})
 	}
 }
 
