@@ -58,6 +58,9 @@ type Class struct {
 	Journal  string        // the file in which finished reports are saved
 	Progress io.Writer     // receives one line for each submission
 
+	// OnStart, if it is set, is called after the submissions have been found, and before the first is graded.
+	OnStart func()
+
 	// Earlier holds the results that the new ones will replace, if there are any.
 	Earlier course.Results
 }
@@ -72,6 +75,9 @@ func (c Class) Grade(ctx context.Context, dir string) (Table, error) {
 	table, err := c.collect(dir)
 	if err != nil {
 		return nil, err
+	}
+	if c.OnStart != nil {
+		c.OnStart()
 	}
 
 	// The note on a file without an owner suggests renaming it, which is wrong if the class list is damaged.

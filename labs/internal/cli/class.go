@@ -13,8 +13,8 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// This file implements grade -all. The order is: grade, compare with the earlier results, copy them, write the
-// students' reports, and replace the results.
+// This file implements grade -all. The order is: leave the marker, grade, compare with the earlier results, copy
+// them, write the students' reports, replace the results, and remove the marker.
 
 // gradeClass grades the submissions of a whole class, and writes the table of results. The inputs are those of
 // [program.prepareOutput].
@@ -40,8 +40,16 @@ func (p *program) gradeClass(ctx context.Context, g grading, inputs []string) er
 		return err
 	}
 
+	// Leave the marker in advance, because a process that is killed cannot do it afterward.
+	isForGradebook := g.format == "csv" && course.IsCSV(g.output)
+	isMarked := false
+	c.OnStart = func() { isMarked = isForGradebook && p.writeMarker(g.output) == nil }
+
 	table, err := c.Grade(ctx, g.all)
-	if err != nil {
+	if err != nil && isMarked {
+		cause := texts.Of(orInterrupted(ctx, err), p.in)
+		return texts.Errorf(texts.MarkerLeft, cause, course.Marker(g.output))
+	} else if err != nil {
 		return err
 	}
 
@@ -49,7 +57,7 @@ func (p *program) gradeClass(ctx context.Context, g grading, inputs []string) er
 	if err != nil {
 		return p.leaveMarker(g.output, err)
 	}
-	if g.format == "csv" && course.IsCSV(g.output) {
+	if isForGradebook {
 		if err := course.RemoveMarker(g.output); err != nil {
 			return texts.Errorf(texts.MarkerNotRemoved, course.Marker(g.output), err)
 		}
@@ -127,10 +135,19 @@ func (p *program) leaveMarker(results string, refusal error) error {
 		return refusal
 	}
 
-	// If the disk is full, os.WriteFile may still leave an empty file, which is enough.
-	marker := course.Marker(results)
-	if err := os.WriteFile(marker, []byte(texts.Marker.In(p.in)), 0o644); err != nil {
+	if err := p.writeMarker(results); err != nil {
 		return texts.Errorf(texts.MarkerNotLeft, refusal, err)
 	}
-	return texts.Errorf(texts.MarkerLeft, refusal, marker)
+	return texts.Errorf(texts.MarkerLeft, refusal, course.Marker(results))
+}
+
+// writeMarker writes the marker for a CSV file of results. The gradebook needs only its name, so it is no error if the
+// disk has no room for the text, or if an assistant's marker is already there.
+func (p *program) writeMarker(results string) error {
+	marker := course.Marker(results)
+	err := os.WriteFile(marker, []byte(texts.Marker.In(p.in)), 0o644)
+	if info, statErr := os.Stat(marker); statErr == nil && !info.IsDir() {
+		return nil
+	}
+	return err
 }

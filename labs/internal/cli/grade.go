@@ -104,7 +104,12 @@ func runGrade(ctx context.Context, p *program, args []string) (err error) {
 	} else {
 		err = p.writeTo(g.output, inputs, func(w io.Writer) error { return p.gradeOne(ctx, w, g) })
 	}
-	if err != nil && ctx.Err() != nil {
+	return orInterrupted(ctx, err)
+}
+
+// orInterrupted replaces err with a plain message if Ctrl-C may have caused it, unless err has the note on a marker.
+func orInterrupted(ctx context.Context, err error) error {
+	if err != nil && ctx.Err() != nil && !texts.Is(err, texts.MarkerLeft) {
 		return texts.Errorf(texts.Interrupted)
 	}
 	return err

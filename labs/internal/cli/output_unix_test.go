@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -180,13 +181,74 @@ func TestACopyIsAsPrivateAsItsOriginal(t *testing.T) {
 
 			syscall.Umask(umask)
 			runs(makeGradebook, "link")
-			for file, mode := range map[string]os.FileMode{"elsewhere/earlier": 0o750, "elsewhere/earlier/book.1.csv": 0o640} {
+			for file, mode := range map[string]os.FileMode{
+				"elsewhere/earlier":            0o750,
+				"elsewhere/earlier/book.1.csv": 0o640,
+				"elsewhere/earlier/.gitignore": 0o644, // the git of an assistant must be able to read it
+			} {
 				info, err := os.Stat(file)
 				require.NoError(t, err)
 				require.Equal(t, mode, info.Mode().Perm(), file)
 			}
 		})
 	}
+}
+
+// changeGroup gives file another group than the user's primary one, and returns that group.
+func changeGroup(t *testing.T, file string) int {
+	groups, err := os.Getgroups()
+	require.NoError(t, err)
+	for _, group := range append(groups, 12345) { // root may choose any group
+		if group != os.Getegid() && os.Chown(file, -1, group) == nil {
+			return group
+		}
+	}
+	t.Skip("this user is in only one group")
+	return 0
+}
+
+func TestGradesStayInTheirGroup(t *testing.T) {
+	for command, name := range map[string]string{makeGradebook: "book", gradeInbox: "2A"} {
+		t.Run(name, func(t *testing.T) {
+			runs := newCourseFolder(t)
+			file := "elsewhere/" + name + ".csv"
+			write(t, ".", file, []byte(resultsWithRemark))
+			staff := changeGroup(t, file)
+			require.NoError(t, os.Chown("elsewhere", -1, staff))
+
+			require.Contains(t, runs(command, file), "The report is in")
+			for _, file := range []string{file, "elsewhere/earlier", "elsewhere/earlier/" + name + ".1.csv"} {
+				info, err := os.Stat(file)
+				require.NoError(t, err)
+				assert.EqualValues(t, staff, info.Sys().(*syscall.Stat_t).Gid, file)
+			}
+		})
+	}
+}
+
+// The disk may be too full for the marker's text, but the gradebook only looks at the marker's name.
+func TestAMarkerWithoutItsTextStillCounts(t *testing.T) {
+	if ranInChild(t) {
+		return
+	}
+
+	runs := newCourseFolder(t)
+	var said string
+	withFullDisk(t, func() { said = runs(gradeInbox, "points/2A.csv") })
+	require.Regexp(t, `disk.*Until grading has written the results`, said)
+	require.FileExists(t, "points/2A.refused.txt")
+}
+
+func TestAnErrorDuringTheGradingEndsWithTheNoteOnTheMarker(t *testing.T) {
+	runs := newCourseFolder(t)
+	require.NoError(t, os.Mkdir("inbox/ann", 0o755))
+	write(t, "inbox/ann", "election.go", []byte("not Go, and unlike any work that has a saved report"))
+	t.Setenv("TMPDIR", "missing")
+
+	said := runs(gradeInbox, "points/2A.csv")
+	require.Regexp(t, `^ann: .*missing.*gradebook holds .*2A.refused.txt`, said)
+	require.Equal(t, 1, strings.Count(said, "gradebook holds"))
+	require.FileExists(t, "points/2A.refused.txt")
 }
 
 // The gradebook looks for the marker only in its own folder.

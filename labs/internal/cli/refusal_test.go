@@ -2,12 +2,15 @@ package cli
 
 import (
 	"context"
+	"io"
 	"os"
 	"strings"
+	"sync"
 	"testing"
 	"testing/fstest"
 
 	"insideetcd/labs/internal/sandbox"
+	"insideetcd/labs/internal/texts"
 
 	"github.com/stretchr/testify/require"
 )
@@ -91,7 +94,7 @@ func TestTheGradebookHoldsAnAssignmentUntilItsRefusalIsSettled(t *testing.T) {
 	require.Contains(t, book(), "Ann Lee,25.0,,50")
 }
 
-func TestOnlyAFinishedGradingLeavesAMarker(t *testing.T) {
+func TestOnlyAGradingThatHasBegunLeavesAMarker(t *testing.T) {
 	runs := newCourseFolder(t)
 	write(t, ".", "2A.csv", []byte("student,points,file,notes\nbob,80,b.zip,\n"))
 	require.Contains(t, runs(gradeInbox, "2A.csv"), "most of its students")
@@ -104,6 +107,20 @@ func TestOnlyAFinishedGradingLeavesAMarker(t *testing.T) {
 	require.Contains(t, runs(gradeInbox+" -feedback class.csv", "2A.csv"), "gradebook holds")
 	require.FileExists(t, "2A.refused.txt")
 	require.Equal(t, resultsWithRemark, string(read(t, ".", "2A.csv")))
+}
+
+func TestGradingRemovesOnlyItsOwnMarker(t *testing.T) {
+	runs := newCourseFolder(t)
+	others := []string{"2B.refused.txt", "12A.refused.txt", "2A.old.refused.txt"}
+	for _, marker := range others {
+		write(t, "points", marker, nil)
+	}
+
+	require.Contains(t, runs(gradeInbox, "points/2A.csv"), "The report is in")
+	require.NoFileExists(t, "points/2A.refused.txt")
+	for _, marker := range others {
+		require.FileExists(t, "points/"+marker)
+	}
 }
 
 func TestARefusalIsShownEvenWithoutItsMarker(t *testing.T) {
@@ -151,6 +168,69 @@ func TestAnEditDuringTheGradingIsComparedAndCopied(t *testing.T) {
 			}
 			require.Contains(t, said.String(), want)
 			require.Equal(t, map[string]string{"2A.1.csv": edited}, contents(t, "earlier"))
+		})
+	}
+}
+
+// interruptGrading runs gradeInbox with the given flags, and presses Ctrl-C before the first submission has a grade.
+// It returns the command's error, and whether a crash at that moment would have left the marker of 2A.
+func interruptGrading(t *testing.T, clone, flags string) (said string, wasMarked bool) {
+	stderr := captureStderr(t)
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	interrupt := sync.OnceFunc(func() {
+		info, err := os.Stat("points/2A.refused.txt")
+		wasMarked = err == nil && !info.IsDir()
+		cancel()
+	})
+	watched := &editingContext{ctx, func() {
+		if stderr() != "" { // grading has begun
+			interrupt()
+		}
+	}}
+
+	err := run(watched, clone, io.Discard, strings.Fields(gradeInbox+" "+flags))
+	require.Error(t, err)
+	return strings.Join(strings.Fields(err.Error()), " "), wasMarked
+}
+
+func TestLateWorkIsHeldFromTheMomentThatItsGradingBegins(t *testing.T) {
+	clone := newLearner(t).clone
+	runs := newCourseFolder(t)
+	write(t, ".", "timetable.md", []byte("| 2A | 50% |\n| exam | 50% |\n"))
+	runs(gradeInbox, "points/2A.csv")
+	before := read(t, "points", "2A.csv")
+	require.NoError(t, os.Mkdir("inbox/ann", 0o755))
+	write(t, "inbox/ann", "election.go", []byte("not Go, so nothing has to be compiled"))
+
+	said, wasMarked := interruptGrading(t, clone, "-o points/2A.csv")
+	require.True(t, wasMarked)
+	require.Regexp(t, `^Grading was interrupted.*gradebook holds .*2A.refused.txt`, said)
+	require.Equal(t, 1, strings.Count(said, "gradebook holds"))
+	require.Equal(t, before, read(t, "points", "2A.csv"))
+	require.Contains(t, runs(makeGradebook, "book.csv"), "has not written its results")
+	require.Contains(t, string(read(t, ".", "book.csv")), "Ann Lee,held,held,50")
+
+	runs(gradeInbox, "points/2A.csv")
+	runs(makeGradebook, "book.csv")
+	require.Contains(t, string(read(t, ".", "book.csv")), "Ann Lee,25.0,0,50")
+}
+
+func TestAnInterruptionWithoutAMarkerPromisesNoHold(t *testing.T) {
+	for name, flags := range map[string]string{
+		"a text table":           "-o points/2A.csv -format text",
+		"another name":           "-o points/2A.txt",
+		"an unwritable marker":   "-o points/results.csv",
+		"results on the console": "",
+	} {
+		t.Run(name, func(t *testing.T) {
+			clone := newLearner(t).clone
+			newCourseFolder(t)
+			require.NoError(t, os.Mkdir("points/results.refused.txt", 0o755))
+
+			said, wasMarked := interruptGrading(t, clone, flags)
+			require.False(t, wasMarked)
+			require.Equal(t, texts.Interrupted.EN, said)
 		})
 	}
 }

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// markerSuffix ends the name of a marker, such as 6A.refused.txt. Grading leaves that file if it has not replaced
-// 6A.csv. The points in there may then be outdated, so the gradebook holds them.
+// markerSuffix ends the name of a marker, such as 6A.refused.txt. Grading creates that file when it begins, and
+// removes it when it has written 6A.csv. Until then, the points there may be outdated, so the gradebook holds them.
 const markerSuffix = ".refused.txt"
 
 // IsCSV reports whether the name of file ends in .csv, in any letter case.

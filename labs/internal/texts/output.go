@@ -102,12 +102,12 @@ var (
 	}
 )
 
-// These texts are about the copies of the results, and about the marker that a refusal leaves.
+// These texts are about the copies of the results, and about the marker of an unfinished grading.
 var (
 	Copied = lang.Text{EN: "A copy of the old file, with any edits, is in %s", ZH: "原來的檔案（含手工修改）已備份到%s"}
 	Marker = lang.Text{
-		EN: "Grading did not replace the CSV file of this name, so the gradebook holds the assignment until `grade -all` has written it.\n",
-		ZH: "評分沒有寫入同名的CSV檔案，所以在`grade -all`成功寫入之前，這項作業在成績冊中一直是「待定」。\n",
+		EN: "Grading is still running, or has stopped without writing the CSV file of this name. The gradebook holds the assignment until `grade -all` has written that file.\n",
+		ZH: "評分還在進行，或者沒有寫入同名的CSV檔案就停止了。在`grade -all`成功寫入之前，這項作業在成績冊中一直是「待定」。\n",
 	}
 	MarkerLeft = lang.Text{
 		EN: "%v\n\nUntil grading has written the results, the gradebook holds everybody's points for this assignment. The file %s marks that, and grading will remove it.",
@@ -122,11 +122,11 @@ var (
 		ZH: "評分結果已經寫入，但只要%s還在，這項作業在成績冊中就是「待定」：%v\n需要手工刪除這個標記檔案。",
 	}
 	HeldByMarker = lang.Text{
-		EN: "%s: everybody's points are held, because the last grading did not replace the results. Grade this assignment again, with all work, including late work, in one folder, and follow the advice if grading refuses.\nIf you delete %s instead, the old results count, without any work that has been handed in since. Do that only if you keep these results by hand.",
-		ZH: "%s：全班的成績待定，因為上次評分沒能寫入新的結果。把所有作業（包括遲交的）放進同一個目錄，重新給這項作業評分；如果再次被拒絕，就按它的提示處理。\n如果只是刪除%s，成績冊就會採用舊的結果，之後交的作業都不計分。只有這項成績由你手工維護時，才可以這樣做。",
+		EN: "%s: everybody's points are held, because the last grading has not written its results. If it is still running, wait for it. If it was interrupted, failed or refused, grade this assignment again, with all work, including late work, in one folder, and follow any advice that it prints.\nIf you delete %s instead, only the old results count, without any work that has been handed in since. Do that only if you keep these results by hand.",
+		ZH: "%s：全班的成績待定，因為最近一次評分還沒有寫入結果。如果評分還在進行，就等它結束。如果評分被中斷、出錯或者拒絕覆蓋，就把所有作業（包括遲交的）放進同一個目錄，重新給這項作業評分，並按它的提示處理。\n如果只是刪除%s，成績冊就只採用舊的結果，之後交的作業都不計分。只有這項成績由你手工維護時，才可以這樣做。",
 	}
 	MarkerMatchesNothing = lang.Text{
-		EN: "%s marks a grading that did not write its results, but matches no assignment in the timetable, so it holds nothing. If those results should count, grade again, and name them after their assignment. Then delete this marker.",
-		ZH: "%s表示有一次評分沒能寫入結果，但課表裡沒有這項作業，所以沒有成績因它而待定。如果那次評分應該計入成績，就重新評分，結果檔案按作業名命名。之後可以刪除這個標記檔案。",
+		EN: "%s marks a grading that has not written its results, but matches no assignment in the timetable, so it holds nothing. If those results should count, grade again, and name them after their assignment. Then delete this marker.",
+		ZH: "%s表示有一次評分還沒有寫入結果，但課表裡沒有這項作業，所以沒有成績因它而待定。如果那次評分應該計入成績，就重新評分，結果檔案按作業名命名。之後可以刪除這個標記檔案。",
 	}
 )
