@@ -92,9 +92,12 @@ func (s *EtcdServer) stillLeads(ctx context.Context, term uint64) bool {
 		// A stream has no deadline, and ConfirmLeadership does not return if this member merely steps down.
 		ctx, cancel := context.WithTimeout(ctx, s.Cfg.ElectionTimeout())
 		defer cancel()
+
+		began := time.Now()
 		if s.duties.ConfirmLeadership(ctx) != nil {
 			return false
 		}
+		s.r.recordWait(began)
 	}
 	return s.Term() == term
 }

@@ -339,6 +339,86 @@ func TestARenewalFindsALeaseThatWasGrantedAfterADelayedTransfer(t *testing.T) {
 	})
 }
 
+// slowConfirmation is how long a confirmation takes after holdBackTransfer.
+const slowConfirmation = 20 * time.Millisecond
+
+// holdBackTransfer makes the leader tell target to take over, but holds that message back. From then on, the leader
+// needs the other follower for each confirmation, which takes slowConfirmation.
+func holdBackTransfer(t *testing.T, c *testCluster, leader, target, other *EtcdServer) {
+	c.network.SetCut(leader.Cfg.Name, target.Cfg.Name, true)
+	c.network.SetDelay(other.Cfg.Name, leader.Cfg.Name, slowConfirmation/2)
+	leader.r.TransferLeadership(t.Context(), uint64(leader.ID()), uint64(target.ID()))
+	synctest.Wait()
+}
+
+// renewMissing renews a missing lease n times, one call after another, and returns how long that took.
+func renewMissing(t *testing.T, s *EtcdServer, n int) time.Duration {
+	start := time.Now()
+	for range n {
+		_, err := s.LeaseRenew(t.Context(), 404)
+		assert.ErrorIs(t, err, ErrLeaseNotFound)
+	}
+	return time.Since(start)
+}
+
+// Twelve waits add up to more than the allowance of a transfer. But they overlap, so no stream has been delayed for
+// long, and the leader must still ask once the target has taken over.
+func TestConcurrentRenewalsDoNotUseUpTheAllowanceOfATransfer(t *testing.T) {
+	afterARenewal(t, func(t *testing.T, c *testCluster, old *EtcdServer, followers []*EtcdServer) {
+		target := followers[0]
+		holdBackTransfer(t, c, old, target, followers[1])
+		var callers sync.WaitGroup
+		for range 12 {
+			callers.Go(func() { assert.Equal(t, slowConfirmation, renewMissing(t, old, 1)) })
+		}
+		callers.Wait()
+
+		for _, s := range followers {
+			c.network.SetCut(s.Cfg.Name, old.Cfg.Name, true)
+		}
+		c.network.SetCut(old.Cfg.Name, target.Cfg.Name, false)
+		time.Sleep(10 * time.Millisecond)
+		c.cut(old)
+		require.Equal(t, target.ID(), target.Leader())
+		requireRenewalReachesSuccessor(t, c, old, target)
+	})
+}
+
+// A transfer to a member that does not respond uses up its allowance. The next transfer goes to the other follower,
+// which takes over, so the leader must ask again.
+func TestRenewalsGetANewAllowanceInATransferToAnotherMember(t *testing.T) {
+	afterARenewal(t, func(t *testing.T, c *testCluster, old *EtcdServer, followers []*EtcdServer) {
+		holdBackTransfer(t, c, old, followers[1], followers[0])
+		require.Equal(t, old.Cfg.ElectionTimeout()/5, renewMissing(t, old, 50))
+
+		c.network.SetDelay(followers[0].Cfg.Name, old.Cfg.Name, 0)
+		transferUnheard(t, c, old, followers)
+		requireRenewalReachesSuccessor(t, c, old, followers[0])
+	})
+}
+
+// A leader may tell the same member to take over again and again. That must not delay the renewals each time.
+func TestRenewalsGetANewAllowanceInARepeatedTransferOnlyAfterAPause(t *testing.T) {
+	afterARenewal(t, func(t *testing.T, c *testCluster, leader *EtcdServer, followers []*EtcdServer) {
+		timeout := leader.Cfg.ElectionTimeout()
+		delayOfTransfer := func() time.Duration {
+			holdBackTransfer(t, c, leader, followers[0], followers[1])
+			_, err := leader.LeaseRenew(t.Context(), 6) // This one pays for the lessor's own confirmation.
+			require.NoError(t, err)
+			return renewMissing(t, leader, 50)
+		}
+		require.Equal(t, timeout/5, delayOfTransfer())
+
+		for range 2 {
+			time.Sleep(timeout * 3 / 2)
+			require.Zero(t, delayOfTransfer())
+		}
+
+		time.Sleep(2 * timeout)
+		require.Equal(t, timeout/5, delayOfTransfer())
+	})
+}
+
 // A renewal first looks for its lease, and then checks the leadership. This test takes those two steps itself, and
 // lets the deposed leader be elected again in between. A quorum then confirms that it leads, but that proves nothing
 // about the term in which the lease was missing.

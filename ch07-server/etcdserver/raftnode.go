@@ -97,6 +97,9 @@ type raftNode struct {
 	electedAt     time.Time     // when this member last became the leader
 	confirmedAt   time.Time     // when the last successful call of duties.ConfirmLeadership began
 	timeoutNowAt  time.Time     // when this member last sent MsgTimeoutNow
+	timeoutNowTo  uint64        // the member to which it sent that message
+	waited        time.Duration // how long stillLeads has waited for confirmations; reset by each new transfer
+	waitedUntil   time.Time     // when the last of those waits ended
 
 	// contradicted receives the details if the Raft node stops because the leader contradicts this
 	// member's log. The channel is read by stopOnPeerError.
@@ -376,9 +379,7 @@ func (r *raftNode) send(messages []raftpb.Message) {
 			r.sentCommitIndex.Store(commit)
 		}
 		if messages[i].Type == raftpb.MsgTimeoutNow {
-			r.leaderMu.Lock()
-			r.timeoutNowAt = time.Now()
-			r.leaderMu.Unlock()
+			r.recordTimeoutNow(messages[i].To)
 		}
 		// An early Ready has no Entries, so report has not seen the entries in its messages.
 		r.leaseChanges.record(messages[i].Entries, r.applied.index.Load())

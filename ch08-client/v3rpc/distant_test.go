@@ -53,7 +53,8 @@ func TestRegression_A7_OneStreamKeepsHundredsOfLeasesAlive(t *testing.T) {
 }
 
 // A stream renews one lease at a time, so if each missing lease cost a round trip, the client's other leases could
-// expire. Only a recent leadership transfer justifies that cost. See LEASE-LEADER in final/DIFFERS.md.
+// expire. Only a recent leadership transfer justifies that cost, and only for a fifth of an election timeout. See
+// LEASE-LEADER in final/DIFFERS.md.
 func TestRenewalsOfMissingLeasesShareARoundTrip(t *testing.T) {
 	const roundTrip = 10 * time.Millisecond
 	inCluster(t, roundTrip, 0, func(t *testing.T, c *cluster) {
@@ -73,16 +74,47 @@ func TestRenewalsOfMissingLeasesShareARoundTrip(t *testing.T) {
 		time.Sleep(time.Second)
 		assert.InDelta(t, 1, roundTripsFor100(), 0.1, "in a healthy cluster")
 
-		// The target has the whole log, so the leader tells it to campaign, but that message never arrives.
-		leader, target := c.members[slices.Index(c.conns, c.leader())], c.members[c.late]
-		c.network.Cut(target.Cfg.Name)
-		ctx, cancel := context.WithTimeout(t.Context(), roundTrip)
-		defer cancel()
-		require.ErrorIs(t, leader.MoveLeader(ctx, target.ID()), etcdserver.ErrTimeoutLeaderTransfer)
-		assert.InDelta(t, 100, roundTripsFor100(), 1.1, "during the transfer")
+		c.transferInVain(t)
+		assert.InDelta(t, 20, roundTripsFor100(), 1.1, "during the transfer")
 
 		time.Sleep(time.Minute)
 		assert.InDelta(t, 1, roundTripsFor100(), 0.1, "a minute after the transfer has failed")
+	})
+}
+
+// transferInVain starts a leadership transfer that never completes. The target has the whole log, so the leader
+// tells it to campaign, but that message never arrives.
+func (c *cluster) transferInVain(t *testing.T) {
+	leader, target := c.members[slices.Index(c.conns, c.leader())], c.members[c.late]
+	c.network.Cut(target.Cfg.Name)
+	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Millisecond)
+	defer cancel()
+	require.ErrorIs(t, leader.MoveLeader(ctx, target.ID()), etcdserver.ErrTimeoutLeaderTransfer)
+}
+
+// A lease has a second and a half left when its renewal is sent, behind those of 200 missing leases. It would expire
+// if each of them waited for a round trip for as long as a transfer is recent.
+func TestATransferDoesNotExpireALeaseBehindMissingOnes(t *testing.T) {
+	const missing, live, ttl = 200, 201, 3
+	inCluster(t, 20*time.Millisecond, 0, func(t *testing.T, c *cluster) {
+		client := stub.NewLeaseClient(c.leader())
+		_, err := client.LeaseGrant(t.Context(), &pb.LeaseGrantRequest{ID: live, TTL: ttl})
+		require.NoError(t, err)
+		stream, err := client.LeaseKeepAlive(t.Context())
+		require.NoError(t, err)
+		renew := func(id int64) int64 {
+			require.NoError(t, stream.Send(&pb.LeaseKeepAliveRequest{ID: id}))
+			resp, err := stream.Recv()
+			require.NoError(t, err)
+			return resp.TTL
+		}
+
+		time.Sleep(ttl * time.Second / 2)
+		c.transferInVain(t)
+		for id := range int64(missing) {
+			require.Zero(t, renew(id+1))
+		}
+		require.EqualValues(t, ttl, renew(live))
 	})
 }
 
