@@ -87,6 +87,67 @@ func TestAPutWithSurplusWordsIsRefused(t *testing.T) {
 	require.Equal(t, "k\nv\n", prints(t, exitSuccess, "--endpoints", member, "get", "k"))
 }
 
+// A web page may turn the two hyphens of a flag into a dash. 3.4 takes that word as the end of a range, which then
+// includes all later ASCII keys.
+func TestAFlagWithAPastedDashIsNotARangeEnd(t *testing.T) {
+	member := v3rpctest.Start(t)
+	at := func(line string) []string { return append([]string{"--endpoints", member}, strings.Fields(line)...) }
+	prints(t, exitSuccess, at("put /users/1 al")...)
+	prints(t, exitSuccess, at("role add r")...)
+	refused := func(status int, line string) {
+		t.Helper()
+		stderr := outputOf(t, &os.Stderr, func() { require.Empty(t, prints(t, status, at(line)...)) })
+		require.Contains(t, stderr, "two hyphens")
+		require.NotContains(t, stderr, "secret")
+	}
+
+	for _, line := range []string{
+		"del /cache/ —prefix",
+		"del /cache/ －－prefix",
+		"del --prev-kv /cache/ −prefix",
+		"del /cache/ —prefix --",
+		"get /cache/ –-prefix",
+		"get /cache/ —user=root:secret",
+		"get /cache/ —prefix -- x",
+		"get /cache/ —user root:secret",
+		"get /cache/ --prefix —keys-only",
+		"role grant-permission r readwrite /cache/ –prefix=true",
+		"role grant-permission r readwrite /cache/ –prefix=true --",
+	} {
+		refused(exitBadArgs, line)
+	}
+	for _, request := range []string{
+		"del /cache/ —prefix", `d /cache/ "—prefix"`, "get /cache/ '—prefix' # a note", "get a —user root:secret",
+	} {
+		typeIn(t, "\nput /users/1 bo\n"+request+"\n\n\n")
+		refused(exitInvalidInput, "txn")
+	}
+	require.Equal(t, "/users/1\nal\n", prints(t, exitSuccess, at("get /users/1")...))
+	require.NotContains(t, prints(t, exitSuccess, at("role get r")...), "/cache/")
+}
+
+func TestKeysAndValuesMayBeginWithADash(t *testing.T) {
+	member := v3rpctest.Start(t)
+	for _, step := range []struct{ line, input, want string }{
+		{line: "put —a —Shakespeare", want: "OK"},
+		{line: "get —a", want: "—Shakespeare"},
+		{line: "get —a 中—", want: "—Shakespeare"},
+		{line: "get + - --count-only", want: "0"},
+		{line: "get --keys-only -- —a —b", want: "—a"},
+		{line: "get —a -- —b", want: "—Shakespeare"},
+		{line: "txn", input: "\nput —a —Marlowe\nget -- —a —b\n\n\n", want: "—a\n—Marlowe"},
+		{line: "del -- —a —b", want: "1"},
+		{line: "role add r", want: "created"},
+		{line: "role grant-permission r read —a", want: "updated"},
+		{line: "role grant-permission r read -- /cache/ –prefix", want: "updated"},
+		{line: "role revoke-permission r /cache/ –prefix", want: "revoked"},
+	} {
+		typeIn(t, step.input)
+		args := append([]string{"--endpoints", member}, strings.Fields(step.line)...)
+		require.Contains(t, prints(t, exitSuccess, args...), step.want, step.line)
+	}
+}
+
 // A script that passes --user "$USER:$PASSWORD" must also work without authentication, when both are empty.
 func TestAUserWithoutANameIsNoUser(t *testing.T) {
 	member := v3rpctest.Start(t)

@@ -6,6 +6,8 @@ import (
 	"os"
 	"strconv"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -224,12 +226,33 @@ func checkSurplus(_ *cobra.Command, args []string) error {
 		`as in put k "hello world" or put k '{"port": 80}'`, args[2])
 }
 
+// checkRangeEnd returns an error if argument i of fs, which is a RANGE_END, begins with a non-ASCII dash and does
+// not follow "--". A web page may turn the two hyphens of a flag into such a dash, and the range would then
+// include all later ASCII keys. The error leaves out the argument, because a flag may contain a password.
+func checkRangeEnd(fs *pflag.FlagSet, i int) error {
+	if n := fs.ArgsLenAtDash(); 0 <= n && n <= i {
+		return nil
+	}
+	first, _ := utf8.DecodeRuneInString(fs.Arg(i))
+	if first <= unicode.MaxASCII || !unicode.Is(unicode.Dash, first) {
+		return nil
+	}
+	return badArgs("RANGE_END begins with a non-ASCII dash: if you mean a flag, type two hyphens; " +
+		"if you mean a key, put -- after all flags and before the keys")
+}
+
+// rangeEndAt returns an argument validator that applies checkRangeEnd to argument i. Commands run it as
+// their PreRunE, because after an error from Args, cobra would print the help page to standard output.
+func rangeEndAt(i int) cobra.PositionalArgs {
+	return func(cmd *cobra.Command, _ []string) error { return checkRangeEnd(cmd.Flags(), i) }
+}
+
 func (c *ctl) getCommand() *cobra.Command {
 	var f getFlags
 	cmd := &cobra.Command{
-		Use:   "get KEY [RANGE_END]",
-		Args:  c.maxArgs(2),
-		Short: "Read one key, or all keys from KEY up to but not including RANGE_END",
+		Use:     "get KEY [RANGE_END]",
+		Short:   "Read one key, or all keys from KEY up to but not including RANGE_END",
+		PreRunE: cobra.MatchAll(rangeEndAt(1), c.maxArgs(2)),
 		RunE: func(_ *cobra.Command, args []string) error {
 			op, err := f.op(args)
 			if err != nil {
@@ -287,8 +310,9 @@ $ etcdctl put -- temperature -5`,
 func (c *ctl) delCommand() *cobra.Command {
 	var f delFlags
 	cmd := &cobra.Command{
-		Use:   "del KEY [RANGE_END]",
-		Short: "Delete one key, or all keys from KEY up to but not including RANGE_END",
+		Use:     "del KEY [RANGE_END]",
+		Short:   "Delete one key, or all keys from KEY up to but not including RANGE_END",
+		PreRunE: rangeEndAt(1),
 		RunE: func(_ *cobra.Command, args []string) error {
 			op, err := f.op(args)
 			if err != nil {

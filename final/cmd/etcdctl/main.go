@@ -21,6 +21,8 @@
 //   - An error may be followed by lines that begin with "hint: ". They are left out if the output
 //     format is meant for programs.
 //   - A txn can compare leases, and an unknown operator causes an error instead of a panic.
+//   - In get, del and role grant-permission, a RANGE_END that begins with a non-ASCII dash is an error,
+//     unless it follows "--".
 //   - The alarm commands support -w fields.
 //   - An environment variable whose value is invalid for its flag causes a warning or an error.
 //   - The --debug flag does not print passwords.

@@ -74,9 +74,10 @@ func (c *ctl) roleGet() *cobra.Command {
 func (c *ctl) roleGrantPermission() *cobra.Command {
 	var keys permFlags
 	grant := &cobra.Command{
-		Use:   "grant-permission ROLE TYPE KEY [RANGE_END]",
-		Short: "Allow a role to read or write one or more keys",
-		Long:  "TYPE is read, write or readwrite.",
+		Use:     "grant-permission ROLE TYPE KEY [RANGE_END]",
+		Short:   "Allow a role to read or write one or more keys",
+		Long:    "TYPE is read, write or readwrite.",
+		PreRunE: rangeEndAt(3),
 		RunE: func(_ *cobra.Command, args []string) error {
 			if len(args) < 3 {
 				return badArgs("role grant command requires role name, permission type, and key [endkey] as its argument")

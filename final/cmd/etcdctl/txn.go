@@ -143,6 +143,10 @@ func parseOp(line string) (op clientv3.Op, err error) {
 	if err := fs.Parse(words[1:]); err != nil {
 		return op, failf(exitInvalidInput, "invalid txn request: %s", line)
 	}
+	isPut := strings.HasPrefix("put", words[0])
+	if err := checkRangeEnd(fs, 1); err != nil && !isPut {
+		return op, fail(exitInvalidInput, err)
+	}
 	if err := checkSurplus(nil, fs.Args()); err != nil {
 		return op, fail(exitInvalidInput, err)
 	}
