@@ -23,12 +23,13 @@ func TestBadInputIsRejectedAndChangesNothing(t *testing.T) {
 	const aboutSpaces = "Separate the words with ASCII spaces"
 	for message, lines := range map[string][]string{
 		"There is no request": {
-			"PUT k 1", "PUT k 1\u30002", "--endpoints :2379 get k",
+			"PUT k 1", "--endpoints :2379 get k",
 			" ", "ls", "lease", "lease keep-alive 1", "snapshot save x", "lock k ls", "kill m1", "member remove 1",
 			"etcdctl --endpoints=example.com:2379 del k", `txn if ver("k") = "1" then ls`,
 		},
 		"a quote is not closed": {
 			`put k "1 2`, `put k "1`, `put k '1`, `del "k`, `txn if ver("k") = "1" then put k "a else b`,
+			`put k "1　2`, `put k '1　2`,
 		},
 		"a transaction has one condition": {
 			"txn", `txn if ver("k") = "1"`, `txn if size("k") = "1" then del k`, `txn if ver("k") = "x" then del k`,
@@ -53,6 +54,15 @@ func TestBadInputIsRejectedAndChangesNothing(t *testing.T) {
 			"get 配置/\u3000--prefix", "put k 1\u3000--lease=1", "del k\u00a0--prefix", "get k\u3000 --prefix",
 			"put k \u3000--lease=1", "put \"k\"\u3000--lease=1", "put it's isn't\u3000--lease=1",
 			"txn if ver(\"k\") = \"1\" then put k 1\u3000--lease=1",
+			"PUT k 1\u30002", "put k 1\u00852", `put 城市　"New York"`, `put "姓名"　"张三"`, `put z　 1`, `put k 你好　世界`,
+			`del k　 --prefix`, `put -- k　 1`,
+
+			// These quotes are a part of a word.
+			`put k “1　2”`, `put k a"1　2"`, `put k val("1　2")`, `put k's 1　2's`, `put "k\\" 1　2"`,
+
+			`txn　if ver("k") = "1" then del k`, `txn if ver("k")　= "1" then del k`, `txn if ver("k") =　 "1" then del k`,
+			`txn if ver("k") = "1" then put k　 1`, `txn if ver("k") = "1" then get k　else del k`,
+			`txn if ver("k") = "0" then get k else put k val("1　2")`,
 		},
 	} {
 		for _, line := range lines {

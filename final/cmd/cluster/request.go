@@ -69,6 +69,9 @@ type request struct {
 // parseRequest parses a line such as "put a 1". It rejects anything that it does not fully understand, because
 // guessing could change a key in a way that the user did not intend. Errors are in the given language.
 func parseRequest(line string, in lang.Language) (request, error) {
+	if hasOtherSpace(withoutQuotedText(line)) {
+		return request{}, errors.New(otherSpace.In(in))
+	}
 	if strings.HasPrefix(line, "txn ") { // its condition does not consist of words
 		return parseTxn(line, in)
 	}
@@ -87,18 +90,12 @@ func parseRequest(line string, in lang.Language) (request, error) {
 	} else if len(words) > 0 {
 		r.kind, words = words[0], words[1:]
 	}
-	if hasOtherSpace(r.kind) {
-		return r, errors.New(otherSpace.In(in))
-	}
 	allowed, ok := syntaxes[r.kind]
 	if !ok {
 		return r, fmt.Errorf(noRequest.In(in), inside.Printable([]byte(r.kind)))
 	}
 	if r.kind == "txn" {
 		return parseTxn(line, in)
-	}
-	if gluedFlag.MatchString(quotedWord.ReplaceAllString(line, " ")) {
-		return r, errors.New(otherSpace.In(in))
 	}
 
 	for _, word := range words {
@@ -111,9 +108,6 @@ func parseRequest(line string, in lang.Language) (request, error) {
 		}
 	}
 	if !r.parseArguments(words, allowed.arguments) {
-		if hasOtherSpace(line) {
-			return r, errors.New(otherSpace.In(in))
-		}
 		return r, fmt.Errorf(badArguments.In(in), r.kind, allowed.usage)
 	}
 	return r, nil
@@ -125,13 +119,13 @@ func hasOtherSpace(text string) bool {
 	return strings.ContainsFunc(text, func(r rune) bool { return r > unicode.MaxASCII && unicode.IsSpace(r) })
 }
 
-var (
-	// gluedFlag matches a non-ASCII space before a flag, which would make the flag a part of a key or a value.
-	gluedFlag = regexp.MustCompile(`[^ \PZ] *--`)
+// withoutQuotedText returns the parts of a line that are outside quotes. As in [console.SplitWords], a quote counts
+// only at the start of a word, so that of "it's" does not. The only exception is the key in a transaction's condition.
+func withoutQuotedText(line string) string { return wordPattern.ReplaceAllString(line, "$1") }
 
-	// quotedWord matches a word in quotes, and the space before it.
-	quotedWord = regexp.MustCompile(`\s(?:` + quoted + `|'[^']*')`)
-)
+// wordPattern matches a transaction up to the key of its condition, or a word in quotes, or any other word, which it
+// captures. A word's closing quote is optional, because a line that lacks one gets an error of its own.
+var wordPattern = regexp.MustCompile(`^txn +if +\w+\(` + quoted + `|` + quoted + `?|'[^']*'?|(\S+)`)
 
 // txnPattern captures the condition and the two requests of a transaction. etcdctl reads these from several lines,
 // but the console has only one. In the first request, the pattern matches each quoted word as a whole, so that an

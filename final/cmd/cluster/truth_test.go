@@ -132,7 +132,10 @@ func TestQuotedTextStaysText(t *testing.T) {
 	page := c.page()
 	for _, row := range []struct{ line, value string }{
 		{`put a "北京　上海"`, "北京　上海"},
-		{`put a 你好　世界`, "你好　世界"},
+		{`put "a"'你好　世界'`, "你好　世界"},
+		{`put a "\"　\""`, `"　"`},
+		{`txn if val("a") = "\"　\"" then put a '北京　上海'`, "北京　上海"},
+		{`txn if ver("a　b '") > "0" then del a else put a "你好　世界"`, "你好　世界"},
 		{`put a "北京　--上海"`, "北京　--上海"},
 		{`put a '北京　--上海'`, "北京　--上海"},
 		{`txn if ver("a") > "0" then put a "this or else that"`, "this or else that"},

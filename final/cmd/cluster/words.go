@@ -137,8 +137,10 @@ In scripts (on Windows, write curl.exe):
 		ZH: "無法識別%q。每行要以請求的名稱開頭，而且要小寫。輸入help可以看到所有請求。",
 	}
 	otherSpace = lang.Text{
-		EN: "Not sent: a word contains a full-width or other special space. Separate the words with ASCII spaces.",
-		ZH: "請求沒有送出：輸入裡有全形空格或其他特殊空格。各個詞之間要用半形空格。",
+		EN: "Not sent: there is a full-width or other special space outside quotes. " +
+			"Separate the words with ASCII spaces. " +
+			`If it belongs to a key or value, enclose that in ASCII quotes (").`,
+		ZH: `請求沒有送出：引號外有全形空格或其他特殊空格。各個詞之間要用半形空格；如果它是鍵或值的一部分，就給整個鍵或值加上英文引號（"）。`,
 	}
 	badFlag = lang.Text{
 		EN: "Not sent: %q is not supported here. Usage: %s %s",
