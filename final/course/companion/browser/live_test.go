@@ -137,6 +137,7 @@ func TestTheLiveCluster(t *testing.T) {
 		{"Space pauses again after Back to now", spacePausesAgainAfterBackToNow},
 		{"a swipe over the strip only scrolls", aSwipeOverTheStripOnlyScrolls},
 		{"no single key harms a member", noSingleKeyHarmsAMember},
+		{"Enter reaches a button only from its row", enterReachesAButtonOnlyFromItsRow},
 		{"markup from the terminal is text", markupFromTheTerminalIsText},
 		{"bad input is rejected", badInputIsRejected},
 		{"put, get and del", keysCanBeWrittenReadAndDeleted},
@@ -327,13 +328,15 @@ func theFirstScreenSaysThatItShowsThePast(t *testing.T, b *liveTab) {
 }
 
 // spacePausesAgainAfterBackToNow shows a put, whose hops and values are buttons that would take Space and Enter for
-// themselves. It then returns from the past at every scroll position.
+// themselves. It then returns from the past at every scroll position. The focus must not land on the selected member's
+// row either, from which two Enters kill that member.
 func spacePausesAgainAfterBackToNow(t *testing.T, b *liveTab) {
 	const hasEnded = `$$("html, main").every(e => e.scrollTop + e.clientHeight >= e.scrollHeight - 1)`
+	const isOnControl = `document.activeElement.matches("[role=button], .faults button, .faults [aria-current]")`
 	b.follow()
 	posts := b.posts.Load()
 	eval[any](b.tab, `document.activeElement.blur()`)
-	b.press(" ")
+	b.press("3 ")
 
 	for _, s := range []screen{laptop, lowLaptop, small, landscape} {
 		b.resize(s.width, s.height)
@@ -346,7 +349,7 @@ func spacePausesAgainAfterBackToNow(t *testing.T, b *liveTab) {
 			b.click(".transport button")
 			b.waitFor(`!$(".past")`)
 			b.checkFocus(where)
-			require.False(t, eval[bool](b.tab, `document.activeElement.matches("[role=button], .faults button")`), where)
+			require.False(t, eval[bool](b.tab, isOnControl), where)
 			b.press(" ")
 		}
 	}
@@ -380,6 +383,38 @@ func noSingleKeyHarmsAMember(t *testing.T, b *liveTab) {
 	b.waitFor(`$("[data-member=m2][aria-current]") && $("[data-node=m2] .marked") && $(".keyspace h2").textContent.includes("m2") && !$(".faults button").disabled`)
 	b.press(kb.Enter)
 	b.waitFor(`document.activeElement.ariaLabel === "Kill m2"`)
+	assert.Zero(t, b.posts.Load())
+}
+
+// enterReachesAButtonOnlyFromItsRow presses Enter while m3 is selected, but the focus has moved on. If that led to the
+// Kill button, a second Enter would kill m3.
+func enterReachesAButtonOnlyFromItsRow(t *testing.T, b *liveTab) {
+	checkEnter := func(where string) {
+		b.waitFor(`$("[data-member=m3][aria-current] button:enabled")`)
+		b.press(kb.Enter)
+		assert.False(t, eval[bool](b.tab, `document.activeElement.matches(".faults button")`), where)
+	}
+	b.resize(lowLaptop.width, lowLaptop.height)
+	b.press("3")
+	b.click("h1")
+	checkEnter("on the heading")
+
+	b.click("h1")
+	b.press(" ")
+	b.waitFor(`$(".past")`)
+	b.click(".transport button")
+	checkEnter("after Back to now")
+
+	eval[any](b.tab, `$("[data-member=m2]").focus()`)
+	checkEnter("on another member's row")
+
+	b.open("/en/live?member=m3")
+	checkEnter("after a reload")
+
+	b.click("[data-node=m1]")
+	b.waitFor(`$("[data-member=m1][aria-current]")`)
+	b.press(kb.Enter)
+	b.waitFor(`document.activeElement.ariaLabel === "Kill m1"`)
 	assert.Zero(t, b.posts.Load())
 }
 

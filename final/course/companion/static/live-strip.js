@@ -22,13 +22,12 @@ export function Strip({ strip, at, timeline, onTime, onPause }) {
   if (at) when = say("ago", Math.round((strip.to - at) / 1000));
 
   // In the present, the button returns to the strip, which may be below the window. The focus then
-  // moves to the last thing in view, but not to a button in a picture. That would take Space for
-  // itself, and on a member's circle, more Enters would kill the member.
+  // moves to the last thing in view. It avoids the buttons in a picture, which would take Space for
+  // themselves, and the chosen member's row. On that row or on a circle, more Enters would kill the
+  // member.
   useLayoutEffect(() => {
-    passFocus(
-      "footer button",
-      $$("main > :not(footer) [tabindex]:not([role=button]), footer button").findLast(isInView),
-    );
+    const harmless = "main > :not(footer) [tabindex]:not([role=button], [aria-current])";
+    passFocus("footer button", $$(`${harmless}, footer button`).findLast(isInView));
   }, [at]);
 
   const lanes = strip.lanes.map(lane => ({

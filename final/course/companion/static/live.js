@@ -173,7 +173,10 @@ function bindKeys(change) {
   };
   for (const key of Object.keys(changes)) onKey(key, () => change(changes[key]));
   for (let n = 1; n <= 9; n++) onKey(String(n), () => chooseMember("m" + n, change));
-  onKey("Enter", () => $("[data-member][aria-current] button")?.focus());
+
+  // The row must still have the focus. Otherwise two Enters anywhere would kill a member that the
+  // reader chose long ago.
+  onKey("Enter", () => $("[data-member][aria-current]:focus button")?.focus());
 }
 
 // ---------- The page ----------
