@@ -166,10 +166,14 @@ func TestALineOfALogFindsItsAnswer(t *testing.T) {
 	const (
 		refused  = "dial tcp 127.0.0.1:2380: connect: connection refused"
 		peerDown = "became inactive"
+		noSpace  = "database space exceeded"
+		tooFew   = "a member: too few of the others are connected"
 		slowRead = "agreement among raft nodes"
 		trace    = `{"level":"info","caller":"traceutil/trace.go:171","msg":"trace[7] range","duration":"603ms","steps":[`
 		waited   = `"trace[7] 'agreement among raft nodes before linearized reading'  (duration: 402ms)"`
 		ranged   = `"trace[7] 'range keys from bolt db'  (duration: 201ms)"`
+		full     = "the database has reached its size limit: " +
+			"only deletes and compaction are accepted until the alarm is disarmed"
 	)
 	key := strings.Repeat("/registry/pods/default/网页-網頁", 50)
 	answers := map[string]string{
@@ -190,6 +194,15 @@ func TestALineOfALogFindsItsAnswer(t *testing.T) {
 		`{"msg":"peer is still inactive","error":"x509: certificate has expired or is not yet valid"}`: "x509",
 		`{"msg":"peer is still inactive","error":"request cluster ID mismatch"}`:                       "cluster ID",
 		"transport: Error while dialing dial tcp 0.0.0.0:12379: connect: connection refused":           "0.0.0.0",
+
+		`{"level":"warn","msg":"` + full + `","quota-bytes":2000000}`:             noSpace,
+		`level=WARN msg="` + full + `" quota-bytes=2000000`:                       noSpace,
+		`{"level":"warn","msg":"alarm raised","alarm":"NOSPACE","member":"97db"}`: noSpace,
+		`level=WARN msg="alarm raised" alarm=NOSPACE member=97db309ed0371eb8`:     noSpace,
+
+		`{"level":"warn","msg":"refused to add ` + tooFew + `","voters":3}`:    "unhealthy cluster",
+		`level=WARN msg="refused to add ` + tooFew + `" voters=3 connected=2`:  "unhealthy cluster",
+		`{"level":"warn","msg":"refused to remove ` + tooFew + `","voters":2}`: "unhealthy cluster",
 	}
 	for _, language := range lang.All {
 		b := newTab(t, pages)
