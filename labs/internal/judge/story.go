@@ -265,9 +265,18 @@ func truncate(line string, limit int) string {
 	return line
 }
 
-// explain says how the rule was broken, and by which node.
+// padding matches the dots with which the judge makes a value long. It leaves shorter runs alone, because some messages
+// quote only the first 300 characters of a node's output, and a count of their dots would be wrong.
+var padding = regexp.MustCompile(`\.{300,}`)
+
+var dotCount = lang.Text{EN: "(%d dots)", ZH: "（%d個點）"}
+
+// explain says how the rule was broken, and by which node. It replaces the padding of a value with the number of its
+// dots, because a wrong length may be the mistake.
 func (f *failure) explain(in lang.Language) (detail string) {
+	count := func(dots string) string { return fmt.Sprintf(dotCount.In(in), len(dots)) }
 	for line := range strings.Lines(f.detail.in(in)) {
+		line = padding.ReplaceAllStringFunc(line, count)
 		detail += truncate(strings.TrimSuffix(line, "\n"), 5*maxLineBytes) + "\n"
 	}
 	detail = strings.TrimSpace(detail)
