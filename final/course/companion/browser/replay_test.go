@@ -105,3 +105,16 @@ func TestAReplayWrapsALongValue(t *testing.T) {
 		assert.Zero(t, eval[int](b, `Math.max(...$$(".words > *").map(e => e.scrollWidth - e.clientWidth))`), s)
 	}
 }
+
+// The details end with the node's actual response. A phone scrolls the whole page, so it has no need to hide that.
+func TestAReplayOnAPhoneShowsLongDetailsInFull(t *testing.T) {
+	replay := readReplay(t)
+	replay.Start = slices.IndexFunc(replay.Steps, func(s record.Step) bool { return s.Broken != 0 })
+	replay.Steps[replay.Start].Story = record.Text(len(replay.Texts))
+	replay.Texts = append(replay.Texts, lang.Text{EN: strings.Repeat(`{"key":"a","value":"v1(1100 dots)"},`, 15)})
+
+	b := openReplay(t, replay)
+	b.use(small)
+	b.waitFor(`innerWidth === %d`, small.width)
+	assert.Zero(t, eval[int](b, `Math.max(...$$(".words, .words > p").map(e => e.scrollHeight - e.clientHeight))`))
+}
