@@ -57,18 +57,14 @@ func replaceFile(file string, content []byte, original fs.FileInfo) error {
 	}
 	defer os.Remove(temp.Name())
 
-	copyPermissions(temp.Name(), original)
+	// Some file systems have no permissions, and users can only choose a group that they are in. The mode is the same
+	// even then, because a narrower one would lock out those who have access through an ACL.
+	_ = temp.Chown(-1, groupOf(original))
+	_ = temp.Chmod(original.Mode())
+
 	_, err = temp.Write(content)
 	if err := errors.Join(err, temp.Sync(), temp.Close()); err != nil {
 		return err
 	}
 	return os.Rename(temp.Name(), file)
-}
-
-// copyPermissions gives the file or folder at path the group and the mode of original, as far as it can. Some file
-// systems have no permissions, and users can only choose a group that they are in. The mode is the same even then,
-// because a narrower one would lock out those who have access through an ACL.
-func copyPermissions(path string, original fs.FileInfo) {
-	_ = os.Chown(path, -1, groupOf(original))
-	_ = os.Chmod(path, original.Mode())
 }

@@ -31,7 +31,9 @@ func KeepCopy(file string) (path string, err error) {
 
 	folder := filepath.Join(filepath.Dir(file), CopiesFolder)
 	if err := os.Mkdir(folder, 0o700); err == nil {
-		copyPermissions(folder, parent)
+		// These two calls may fail, for the same reasons as in replaceFile.
+		_ = os.Chown(folder, -1, groupOf(parent))
+		_ = os.Chmod(folder, parent.Mode())
 		defer hideOrRemove(folder)
 	} else if !os.IsExist(err) {
 		return "", err
