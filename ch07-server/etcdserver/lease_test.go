@@ -220,6 +220,7 @@ func TestADeposedLeaderDoesNotReportALeaseAsMissing(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c *testCluster, members []*EtcdServer) {
 		old, others := leaderOf(members)
 		grant(t, old, 6, 600)
+		synctest.Wait() // The target needs the whole log to win, but the grant has waited for only one follower.
 
 		// The transfer takes less time than the old leader needs to notice that it is alone.
 		c.cut(old)
