@@ -134,6 +134,7 @@ func TestQuotedTextStaysText(t *testing.T) {
 		{`put a "北京　上海"`, "北京　上海"},
 		{`put "a"'你好　世界'`, "你好　世界"},
 		{`put a "\"　\""`, `"　"`},
+		{`put a '{"k":"x　y"}'`, `{"k":"x　y"}`},
 		{`txn if val("a") = "\"　\"" then put a '北京　上海'`, "北京　上海"},
 		{`txn if ver("a　b '") > "0" then del a else put a "你好　世界"`, "你好　世界"},
 		{`put a "北京　--上海"`, "北京　--上海"},
