@@ -132,9 +132,9 @@ func TestQuotedTextStaysText(t *testing.T) {
 	page := c.page()
 	for _, row := range []struct{ line, value string }{
 		{`put a "北京　上海"`, "北京　上海"},
+		{`put a '{"k":"x　y"}'`, `{"k":"x　y"}`},
 		{`put "a"'你好　世界'`, "你好　世界"},
 		{`put a "\"　\""`, `"　"`},
-		{`put a '{"k":"x　y"}'`, `{"k":"x　y"}`},
 		{`txn if val("a") = "\"　\"" then put a '北京　上海'`, "北京　上海"},
 		{`txn if ver("a　b '") > "0" then del a else put a "你好　世界"`, "你好　世界"},
 		{`put a "北京　--上海"`, "北京　--上海"},

@@ -138,7 +138,8 @@ In scripts (on Windows, write curl.exe):
 	}
 	otherSpace = lang.Text{
 		EN: "Not sent: there is a full-width or other special space outside quotes. " +
-			`Separate the words with ASCII spaces, or put ASCII quotes (" or ') around the key or value that has it.`,
+			"Separate the words with ASCII spaces, " +
+			`or put ASCII quotes (" or ') around the key or value that contains it.`,
 		ZH: `請求沒有送出：引號外有全形空格或其他特殊空格。各個詞之間要用半形空格；如果它是鍵或值的一部分，就給整個鍵或值加上英文引號（"或'）。`,
 	}
 	badFlag = lang.Text{
