@@ -250,5 +250,5 @@ func TestAnInterruptedGradingReplacesNothing(t *testing.T) {
 	require.ErrorContains(t, run(ctx, ".", io.Discard, strings.Fields(command)), "interrupted")
 	require.Equal(t, "ann,80", string(read(t, ".", "own.1.csv")))
 	require.FileExists(t, "feedback/ann.txt")
-	require.NoFileExists(t, "own.1.refused.txt")
+	require.FileExists(t, "own.1.refused.txt")
 }
