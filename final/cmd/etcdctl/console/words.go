@@ -4,10 +4,17 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"unicode"
 )
 
 // spaces are the characters that separate words.
 const spaces = " \t\n\f\r"
+
+// IsSpecial reports whether r is a space, a quotation mark or an invisible formatting character from outside ASCII.
+// Input methods and web pages produce such characters, which are easy to mistake for ASCII ones or to overlook.
+func IsSpecial(r rune) bool {
+	return r > unicode.MaxASCII && unicode.In(r, unicode.White_Space, unicode.Quotation_Mark, unicode.Cf)
+}
 
 // SplitWords splits a line of input into words at white space. A word may be enclosed in double
 // quotes, in which case Go's escape sequences apply, or in single quotes, in which case it is taken
