@@ -40,6 +40,7 @@
 //	v2.go           v2 requests, which a member also uses to publish its client URLs
 //	reconfigure.go  adding, removing, updating and promoting members
 //	lease.go        granting, renewing and listing leases
+//	successor.go    when a leader must ask a quorum before it reports a lease as missing
 //	forward.go      forwarding requests that only the leader can handle
 //	auth.go         identifying the caller, and managing users and roles
 //	errors.go       the errors that clients see

@@ -284,52 +284,8 @@ func (d *duties) ConfirmLeadership(ctx context.Context) error {
 		return lease.ErrNotPrimary
 	}
 
-	s.r.leaderMu.Lock()
-	defer s.r.leaderMu.Unlock()
-	s.r.confirmedAt = began
+	s.r.successor.recordConfirmation(began)
 	return nil
-}
-
-// mayHaveSuccessor reports whether another member could have been elected since this leader was last
-// confirmed. It relies on the members' clocks (see LEASE-LEADER in final/DIFFERS.md).
-//
-// No confirmation rules out a successor during a transfer, so each missing lease then needs its own. That
-// could delay a stream until its live leases expire. A transfer therefore has an allowance of a fifth of an
-// election timeout, and no longer counts once renewals have waited for that long.
-func (r *raftNode) mayHaveSuccessor() bool {
-	r.leaderMu.Lock()
-	defer r.leaderMu.Unlock()
-	timeout := r.cfg.ElectionTimeout()
-
-	// The target of a transfer campaigns as soon as MsgTimeoutNow arrives, even if the leader has given
-	// up by then. The second election timeout allows for a message that is delayed.
-	transferring := time.Since(r.timeoutNowAt) < 2*timeout && r.waited < timeout/5
-
-	// Any other election needs a majority that has not heard from the leader for an election timeout.
-	// Followers count ticks, and the first tick may come right after the confirmation.
-	return transferring || time.Since(r.confirmedAt) >= timeout-r.cfg.tick()
-}
-
-// recordTimeoutNow records that this leader is telling a member to take over. Only a new transfer gets a new
-// allowance (see mayHaveSuccessor), because repeated messages to one member would otherwise prolong the delay.
-func (r *raftNode) recordTimeoutNow(to uint64) {
-	r.leaderMu.Lock()
-	defer r.leaderMu.Unlock()
-
-	if to != r.timeoutNowTo || time.Since(r.timeoutNowAt) >= 2*r.cfg.ElectionTimeout() {
-		r.waited = 0
-	}
-	r.timeoutNowAt, r.timeoutNowTo = time.Now(), to
-}
-
-// recordWait charges the time since began to the allowance of the current transfer. Waits that overlap count
-// only once, because they delay different streams.
-func (r *raftNode) recordWait(began time.Time) {
-	r.leaderMu.Lock()
-	defer r.leaderMu.Unlock()
-
-	r.waited += min(time.Since(began), time.Since(r.waitedUntil))
-	r.waitedUntil = time.Now()
 }
 
 // checkpointLeases proposes an entry that holds the remaining TTLs of leases, and waits until this

@@ -88,7 +88,7 @@ func (s *EtcdServer) RenewHere(ctx context.Context, id lease.ID) (ttl int64, err
 // there may be a successor. A stream renews one lease at a time, so if every missing lease cost a round
 // trip, the client's other leases could expire.
 func (s *EtcdServer) stillLeads(ctx context.Context, term uint64) bool {
-	if s.r.mayHaveSuccessor() {
+	if s.r.successor.mayHaveSuccessor() {
 		// A stream has no deadline, and ConfirmLeadership does not return if this member merely steps down.
 		ctx, cancel := context.WithTimeout(ctx, s.Cfg.ElectionTimeout())
 		defer cancel()
@@ -97,7 +97,7 @@ func (s *EtcdServer) stillLeads(ctx context.Context, term uint64) bool {
 		if s.duties.ConfirmLeadership(ctx) != nil {
 			return false
 		}
-		s.r.recordWait(began)
+		s.r.successor.recordWait(began)
 	}
 	return s.Term() == term
 }

@@ -95,11 +95,6 @@ type raftNode struct {
 	leaderMu      sync.Mutex
 	leaderChanged chan struct{} // closed and replaced whenever this member learns of a leader
 	electedAt     time.Time     // when this member last became the leader
-	confirmedAt   time.Time     // when the last successful call of duties.ConfirmLeadership began
-	timeoutNowAt  time.Time     // when this member last sent MsgTimeoutNow
-	timeoutNowTo  uint64        // the member to which it sent that message
-	waited        time.Duration // how long stillLeads has waited for confirmations; reset by each new transfer
-	waitedUntil   time.Time     // when the last of those waits ended
 
 	// contradicted receives the details if the Raft node stops because the leader contradicts this
 	// member's log. The channel is read by stopOnPeerError.
@@ -109,8 +104,9 @@ type raftNode struct {
 	// which is also valid for all earlier requests.
 	readStateC chan raft.ReadState
 
-	confirmations *waiters     // the calls of duties.ConfirmLeadership, which bypass the read loop
-	leaseChanges  leaseChanges // see EtcdServer.indexForLease
+	confirmations *waiters       // the calls of duties.ConfirmLeadership, which bypass the read loop
+	leaseChanges  leaseChanges   // see EtcdServer.indexForLease
+	successor     successorCheck // see EtcdServer.stillLeads
 
 	// confChanging holds a token from the moment a committed configuration change is passed to the
 	// apply loop until Advance has been called. See awaitChange.
@@ -147,6 +143,7 @@ func newRaftNode(cfg *ServerConfig, b *bootstrapped, sender *messageSender,
 		contradicted:  b.contradicted,
 		ticker:        time.NewTicker(cfg.tick()),
 		leaderChanged: make(chan struct{}),
+		successor:     successorCheck{cfg: cfg},
 		readStateC:    make(chan raft.ReadState, 1),
 		confirmations: newWaiters(),
 		leaseChanges:  leaseChanges{last: map[lease.ID]uint64{}},
@@ -379,7 +376,7 @@ func (r *raftNode) send(messages []raftpb.Message) {
 			r.sentCommitIndex.Store(commit)
 		}
 		if messages[i].Type == raftpb.MsgTimeoutNow {
-			r.recordTimeoutNow(messages[i].To)
+			r.successor.recordTimeoutNow(messages[i].To)
 		}
 		// An early Ready has no Entries, so report has not seen the entries in its messages.
 		r.leaseChanges.record(messages[i].Entries, r.applied.index.Load())
