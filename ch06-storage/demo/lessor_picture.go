@@ -169,8 +169,8 @@ var (
 		ZH: "S1以為自己還是Leader，不問多數成員就續約到第%g秒。",
 	}
 	leaseRefused = lang.Text{
-		EN: "S1 has to ask a majority again, reaches none, and refuses to renew.",
-		ZH: "S1必須重新向多數成員確認，卻聯絡不到，於是拒絕續約。",
+		EN: "S1 moves its expiry, but reaches no majority, so the client is refused.",
+		ZH: "S1推遲了到期時間，卻聯絡不到多數成員，於是回覆續約失敗。",
 	}
 	leasePromoted = lang.Text{
 		EN: "S2 is promoted, and grants the full TTL plus an election timeout: until %g.",

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
@@ -109,7 +110,7 @@ func TestARenewalFailsWithoutAConfirmation(t *testing.T) {
 		require.ErrorIs(t, m.renew(1), errDeposed)
 		require.ErrorIs(t, m.renew(2), errDeposed,
 			"a deposed leader must not report a lease as missing, because its successor may have granted it")
-		require.Equal(t, 30*time.Second, m.Lookup(1).Remaining) // The refused renewal did not restore the 60 s.
+		require.Equal(t, 60*time.Second, m.Lookup(1).Remaining, "a renewal that fails may still extend the lease")
 
 		q.deposed = time.Time{}
 		q.roundTrip = 2 * time.Second
@@ -127,6 +128,29 @@ func TestARenewalFailsWithoutAConfirmation(t *testing.T) {
 		m.SetLeadership(nil)
 		m.Promote(time.Second)
 		require.NoError(t, m.renew(1), "without a Leadership, confirming is up to the caller")
+	})
+}
+
+// A renewal arrives when the lease has 0.5 s left, and the confirmation takes 0.8 s. The lease must not expire in the
+// meantime. The client counts the TTL from the response, so all 5 s must be left at that point. A renewal that arrives
+// after the expiry cannot save the lease.
+func TestALeaseDoesNotExpireWhileItsRenewalIsConfirmed(t *testing.T) {
+	inBubble(t, Config{}, func(t *testing.T, m *member) {
+		const roundTrip = 800 * time.Millisecond
+		m.withQuorum(roundTrip, time.Second)
+		m.grant(1, 5)
+		m.grant(2, 4)
+		synctest.Sleep(4500 * time.Millisecond)
+
+		var clients sync.WaitGroup
+		clients.Go(func() { assert.ErrorIs(t, m.renew(2), context.DeadlineExceeded) })
+		defer clients.Wait()
+
+		start := time.Now()
+		require.NoError(t, m.renew(1))
+		require.Equal(t, roundTrip, time.Since(start), "the response waits for the confirmation")
+		require.Equal(t, 5*time.Second, m.Lookup(1).Remaining)
+		require.Equal(t, []ID{2}, m.offered())
 	})
 }
 

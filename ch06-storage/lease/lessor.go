@@ -86,6 +86,7 @@ type Lessor interface {
 	// A member may not know yet that it has lost the leadership. If SetLeadership has been called,
 	// Renew confirms the leadership, and one confirmation covers all renewals for the duration that
 	// was passed to Promote. Otherwise, the caller must confirm the leadership before calling Renew.
+	// The lease is extended before the confirmation too, so a call that fails may still have extended it.
 	Renew(ctx context.Context, id ID) (ttlSeconds int64, err error)
 	// ExpiredLeasesC returns the channel on which expired leases are offered to the server for
 	// revocation, at a rate of up to 1,000 per second. A lease is offered again every 3 seconds until

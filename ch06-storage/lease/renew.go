@@ -46,15 +46,19 @@ func (s *lessor) Renew(ctx context.Context, id ID) (int64, error) {
 // tryRenew makes one attempt to renew a lease. The cleared argument says whether the caller has
 // already cleared the lease's checkpoint. If tryRenew returns errExpired, it also returns a channel
 // that will be closed when it is worth trying again.
+//
+// A live lease is extended even if the leadership is unconfirmed, because the lease could otherwise expire
+// while its renewal waits for a quorum. That is safe, since a TTL is only a minimum. It is the response that
+// must wait. The retry extends the lease again, so the client can count the TTL from the response.
 func (s *lessor) tryRenew(id ID, cleared bool) (ttlSeconds int64, changed <-chan struct{}, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := s.cfg.Now()
+
+	ttlSeconds, err = s.core.renew(id, now, cleared)
 	if !s.mayRenew(now) {
 		return 0, nil, errUnconfirmed
 	}
-
-	ttlSeconds, err = s.core.renew(id, now, cleared)
 	if errors.Is(err, errExpired) {
 		changed = s.waitFor(id)
 	}
@@ -184,8 +188,8 @@ func (s *lessor) SetLeadership(ls Leadership) {
 	s.confirmedUntil = time.Time{}
 }
 
-// mayRenew reports whether a renewal can proceed without confirming the leadership again. The caller
-// must hold mu, and must renew before releasing mu, because the process could be paused at any moment.
+// mayRenew reports whether a renewal that was made at the time now may be acknowledged without confirming
+// the leadership again. The caller must have held mu since it made the renewal.
 func (s *lessor) mayRenew(now time.Time) bool {
 	return s.leadership == nil || !s.core.primary || now.Before(s.confirmedUntil)
 }

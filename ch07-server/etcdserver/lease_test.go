@@ -271,6 +271,35 @@ func afterARenewal(t *testing.T, fn func(t *testing.T, c *testCluster, leader *E
 	})
 }
 
+// Both followers fall silent for 0.8 s, which is too short for an election. A renewal that reaches the leader in time
+// keeps its lease, although the confirmation comes after the old expiry. It makes no difference if the renewal has
+// to wait behind the confirmation of another client's renewal.
+func TestARenewalCountsFromItsArrival(t *testing.T) {
+	afterARenewal(t, func(t *testing.T, c *testCluster, leader *EtcdServer, followers []*EtcdServer) {
+		const pause = 800 * time.Millisecond
+		grant(t, leader, 7, 5)
+		grant(t, leader, 8, 5)
+		time.Sleep(4500 * time.Millisecond)
+
+		for _, s := range followers {
+			c.network.SetCut(s.Cfg.Name, leader.Cfg.Name, true)
+		}
+		time.AfterFunc(pause, func() { c.heal(leader) })
+
+		start := time.Now()
+		var clients sync.WaitGroup
+		for _, id := range []lease.ID{7, 8} {
+			clients.Go(func() {
+				ttl, err := leader.LeaseRenew(t.Context(), id)
+				assert.NoError(t, err)
+				assert.EqualValues(t, 5, ttl)
+				assert.GreaterOrEqual(t, time.Since(start), pause, "the response waits for the confirmation")
+			})
+		}
+		clients.Wait()
+	})
+}
+
 // transferUnheard makes the leader transfer its leadership to the first follower, and cuts the leader off before it
 // can learn the result.
 func transferUnheard(t *testing.T, c *testCluster, leader *EtcdServer, followers []*EtcdServer) {
@@ -417,6 +446,26 @@ func TestRenewalsGetANewAllowanceInARepeatedTransferOnlyAfterAPause(t *testing.T
 
 		time.Sleep(2 * timeout)
 		require.Equal(t, timeout/5, delayOfTransfer())
+	})
+}
+
+// Even if the allowance of a transfer is spent, the leader must ask again once its last confirmation is so old that
+// the others could have held an election.
+func TestAnOldConfirmationCountsAfterTheAllowanceIsSpent(t *testing.T) {
+	afterARenewal(t, func(t *testing.T, c *testCluster, leader *EtcdServer, followers []*EtcdServer) {
+		timeout := leader.Cfg.ElectionTimeout()
+		holdBackTransfer(t, c, leader, followers[0], followers[1])
+		require.Equal(t, timeout/5, renewMissing(t, leader, 50))
+
+		// Repeat the transfer, so that it is still recent at the end. Also have the lessor confirm now, so that it
+		// needs no confirmation of its own then.
+		time.Sleep(timeout)
+		holdBackTransfer(t, c, leader, followers[0], followers[1])
+		_, err := leader.LeaseRenew(t.Context(), 6)
+		require.NoError(t, err)
+
+		time.Sleep(timeout - leader.Cfg.tick())
+		require.Equal(t, slowConfirmation, renewMissing(t, leader, 50))
 	})
 }
 

@@ -54,7 +54,7 @@ func TestRegression_A7_OneStreamKeepsHundredsOfLeasesAlive(t *testing.T) {
 
 // A stream renews one lease at a time, so if each missing lease cost a round trip, the client's other leases could
 // expire. Only a recent leadership transfer justifies that cost, and only for a fifth of an election timeout. See
-// LEASE-LEADER in final/DIFFERS.md.
+// LEASE-MISSING in final/DIFFERS.md.
 func TestRenewalsOfMissingLeasesShareARoundTrip(t *testing.T) {
 	const roundTrip = 10 * time.Millisecond
 	inCluster(t, roundTrip, 0, func(t *testing.T, c *cluster) {
@@ -147,7 +147,7 @@ var timedCalls = []timedCall{
 	{"ask for a lease's time to live", 0, func(ctx context.Context, c *grpc.ClientConn) error {
 		return errorOf(stub.NewLeaseClient(c).LeaseTimeToLive(ctx, &pb.LeaseTimeToLiveRequest{ID: 1}))
 	}},
-	// This is the one exception, because etcd needs none. See LEASE-LEADER in final/DIFFERS.md.
+	// This is the one exception, because etcd needs none. See LEASE-MISSING in final/DIFFERS.md.
 	{"learn that a lease does not exist", 1, func(ctx context.Context, c *grpc.ClientConn) error {
 		return errorOf(stub.NewLeaseClient(c).LeaseTimeToLive(ctx, &pb.LeaseTimeToLiveRequest{ID: 2}))
 	}},
