@@ -11,18 +11,29 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// Write is like [os.WriteFile], but leaves the file as it was if it fails. It follows symbolic links, keeps the mode
-// and the group of an existing file, and applies the umask to perm for a new one. The file's folder must be writable.
+// Write is like [os.WriteFile], but leaves the file as it was if it fails. It follows symbolic links, keeps the
+// permissions of an existing file, and applies the umask to perm for a new one. The file's folder must be writable.
 func Write(file string, content []byte, perm fs.FileMode) error {
 	target, info, undo, err := Probe(file, perm)
 	if err == nil {
 		undo()
-		err = replaceFile(target, content, info)
+		err = replaceFile(target, content, target, info)
 	}
 	if err != nil {
 		return texts.Errorf(texts.NotWritten, file, err)
 	}
 	return nil
+}
+
+// Replace is like [Write], but needs no access to an existing file, which may be somebody else's. It replaces a
+// symbolic link instead of its target.
+func Replace(file string, content []byte, perm fs.FileMode) error {
+	if info, err := os.Stat(file); err == nil && info.Mode().IsRegular() {
+		return replaceFile(file, content, file, info)
+	}
+
+	os.Remove(file) // it may be a link to something other than a file
+	return Write(file, content, perm)
 }
 
 // Probe checks that file is writable, and returns its path without symbolic links, and its description. It creates
@@ -49,19 +60,16 @@ func Probe(file string, perm fs.FileMode) (target string, info fs.FileInfo, undo
 	return target, info, undo, err
 }
 
-// replaceFile gives file the new content and the permissions of original, or leaves it as it was if that fails.
-func replaceFile(file string, content []byte, original fs.FileInfo) error {
+// replaceFile gives file the new content and the permissions of original, which info describes. If that fails, it
+// leaves file as it was.
+func replaceFile(file string, content []byte, original string, info fs.FileInfo) error {
 	temp, err := os.CreateTemp(filepath.Dir(file), ".labs-")
 	if err != nil {
 		return err
 	}
 	defer os.Remove(temp.Name())
 
-	// Some file systems have no permissions, and users can only choose a group that they are in. The mode is the same
-	// even then, because a narrower one would lock out those who have access through an ACL.
-	_ = temp.Chown(-1, groupOf(original))
-	_ = temp.Chmod(original.Mode())
-
+	copyPermissions(temp, original, info)
 	_, err = temp.Write(content)
 	if err := errors.Join(err, temp.Sync(), temp.Close()); err != nil {
 		return err

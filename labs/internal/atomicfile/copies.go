@@ -31,9 +31,10 @@ func KeepCopy(file string) (path string, err error) {
 
 	folder := filepath.Join(filepath.Dir(file), CopiesFolder)
 	if err := os.Mkdir(folder, 0o700); err == nil {
-		// These two calls may fail, for the same reasons as in replaceFile.
-		_ = os.Chown(folder, -1, groupOf(parent))
-		_ = os.Chmod(folder, parent.Mode())
+		if f, err := os.Open(folder); err == nil {
+			copyPermissions(f, filepath.Dir(file), parent)
+			f.Close()
+		}
 		defer hideOrRemove(folder)
 	} else if !os.IsExist(err) {
 		return "", err
@@ -43,7 +44,7 @@ func KeepCopy(file string) (path string, err error) {
 	if err != nil || exists {
 		return path, err
 	}
-	return path, replaceFile(path, content, info)
+	return path, replaceFile(path, content, file, info)
 }
 
 // hideOrRemove removes a new folder of copies if it is empty, because the copy has failed. Otherwise it makes git

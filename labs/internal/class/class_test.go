@@ -167,22 +167,37 @@ bob,20,20,0,,
 `, written.String())
 }
 
-// Bob has three submissions, and gets feedback on the one with 85 points. Ann's grading has not finished, so her
-// feedback from an earlier run is removed.
+// Bob has three submissions, and gets feedback on the one with 85 points. Ann's grading has not finished, and Cy
+// and Di have no submission, so their feedback from an earlier run, if any, is set aside.
 func TestEachStudentGetsFeedbackOnTheBestSubmission(t *testing.T) {
 	bob := func(points int) *Row {
 		item := report.Item{Points: points, Max: 100, Status: "failed", Output: "a write was lost"}
 		return &Row{Student: "bob", Report: report.Report{Items: []report.Item{item}}}
 	}
-	table := Table{{Student: "ann", unfinished: true}, bob(0), bob(85), bob(0), {Student: "cy", Problem: "missing"}}
-	dir := t.TempDir()
-	require.NoError(t, os.WriteFile(filepath.Join(dir, "ann.txt"), []byte("about an earlier version"), 0o644))
-	require.NoError(t, table.WriteFeedback(dir, lang.English))
+	table := Table{
+		{Student: "ann", unfinished: true},
+		bob(0), bob(85), bob(0),
+		{Student: "bob", unfinished: true},
+		{Student: "cy", Problem: "missing"},
+		{Student: "di", Problem: "missing"},
+		{File: "stranger.zip", Problem: "no owner"},
+	}
+	t.Chdir(t.TempDir())
+	for _, name := range []string{"ann.txt", "bob.txt", "cy.txt", "dropout.txt", ".txt"} {
+		require.NoError(t, os.WriteFile(name, []byte("about an earlier version"), 0o644))
+	}
 
-	files, err := os.ReadDir(dir)
+	for range 2 {
+		require.NoError(t, table.WriteFeedback(".", lang.English))
+		files, err := filepath.Glob("*")
+		require.NoError(t, err)
+		require.Equal(t, []string{".txt", "ann.txt.old", "bob.txt", "cy.txt.old", "dropout.txt"}, files)
+	}
+
+	old, err := os.ReadFile("cy.txt.old")
 	require.NoError(t, err)
-	require.Len(t, files, 1, "only bob's work was graded")
-	feedback, err := os.ReadFile(filepath.Join(dir, "bob.txt"))
+	require.Equal(t, "about an earlier version", string(old))
+	feedback, err := os.ReadFile("bob.txt")
 	require.NoError(t, err)
 	require.Regexp(t, "(?s)85 of 100 points.*a write was lost", string(feedback))
 }

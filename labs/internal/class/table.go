@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/labs/internal/atomicfile"
 	"insideetcd/labs/internal/course"
 	"insideetcd/labs/internal/report"
 	"insideetcd/labs/internal/texts"
@@ -169,28 +170,34 @@ func (t Table) CSV(w io.Writer, in lang.Language) error {
 }
 
 // WriteFeedback writes each student's report to the file ID.txt in dir, and creates dir if necessary. If a
-// student has several submissions, it writes the best one, because that one counts.
+// student has several submissions, it writes the best one, because that one counts. If a student gets no report,
+// it renames the old one to ID.txt.old, because that report is outdated, but the teacher may have written it.
 func (t Table) WriteFeedback(dir string, in lang.Language) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return fmt.Errorf("class: %w", err)
 	}
 
-	// Remove the reports of earlier runs, because a new version of a submission may not have been graded.
-	for _, row := range t.graded() {
-		if err := os.RemoveAll(filepath.Join(dir, row.Student+".txt")); err != nil {
-			return fmt.Errorf("class: %w", err)
-		}
-	}
-
 	// Go from the worst report to the best, so that a better one overwrites a worse one.
 	rows := slices.DeleteFunc(t.graded(), func(r *Row) bool { return r.unfinished })
 	slices.SortStableFunc(rows, func(a, b *Row) int { return a.Report.Points() - b.Report.Points() })
+	hasReport := map[string]bool{}
 	for _, row := range rows {
 		var text bytes.Buffer
 		if err := report.Text(&text, row.Report, in); err != nil {
 			return err
 		}
-		if err := os.WriteFile(filepath.Join(dir, row.Student+".txt"), text.Bytes(), 0o644); err != nil {
+		if err := atomicfile.Replace(filepath.Join(dir, row.Student+".txt"), text.Bytes(), 0o644); err != nil {
+			return fmt.Errorf("class: %w", err)
+		}
+		hasReport[row.Student] = true
+	}
+
+	for _, row := range t {
+		if row.Student == "" || hasReport[row.Student] {
+			continue
+		}
+		file := filepath.Join(dir, row.Student+".txt")
+		if err := os.Rename(file, file+".old"); err != nil && !os.IsNotExist(err) {
 			return fmt.Errorf("class: %w", err)
 		}
 	}

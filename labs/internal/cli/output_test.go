@@ -177,7 +177,7 @@ func TestTheResultsDoNotDropAStudentsPoints(t *testing.T) {
 	}
 }
 
-// Ann's new version cannot be opened, so it is held, and grading would remove her report.
+// Ann's new version cannot be opened, so it is held, and grading would set her report aside.
 func TestARefusalChangesNeitherTheResultsNorTheReports(t *testing.T) {
 	runs := newCourseFolder(t)
 	const command = gradeInbox + " -feedback elsewhere"
