@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"time"
 
 	"insideetcd/labs/internal/class"
 	"insideetcd/labs/internal/course"
@@ -43,7 +44,11 @@ func (p *program) gradeClass(ctx context.Context, g grading, inputs []string) er
 	// Leave the marker in advance, because a process that is killed cannot do it afterward.
 	isForGradebook := g.format == "csv" && course.IsCSV(g.output)
 	isMarked := false
-	c.OnStart = func() { isMarked = isForGradebook && p.writeMarker(g.output) == nil }
+	var markedAt time.Time
+	c.OnStart = func() {
+		isMarked = isForGradebook && p.writeMarker(g.output) == nil
+		markedAt = course.MarkerTime(course.Marker(g.output))
+	}
 
 	table, err := c.Grade(ctx, g.all)
 	if err != nil && isMarked {
@@ -58,7 +63,7 @@ func (p *program) gradeClass(ctx context.Context, g grading, inputs []string) er
 		return p.leaveMarker(g.output, err)
 	}
 	if isForGradebook {
-		if err := course.RemoveMarker(g.output); err != nil {
+		if err := course.RemoveMarker(g.output, markedAt); err != nil {
 			return texts.Errorf(texts.MarkerNotRemoved, course.Marker(g.output), err)
 		}
 	}

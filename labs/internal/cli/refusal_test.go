@@ -8,6 +8,7 @@ import (
 	"sync"
 	"testing"
 	"testing/fstest"
+	"time"
 
 	"insideetcd/labs/internal/sandbox"
 	"insideetcd/labs/internal/texts"
@@ -214,6 +215,44 @@ func TestLateWorkIsHeldFromTheMomentThatItsGradingBegins(t *testing.T) {
 	runs(gradeInbox, "points/2A.csv")
 	runs(makeGradebook, "book.csv")
 	require.Contains(t, string(read(t, ".", "book.csv")), "Ann Lee,25.0,0,50")
+}
+
+func TestTheMarkerOfALaterGradingStays(t *testing.T) {
+	for _, marker := range []string{"2A.refused.txt", "2a.refused.txt"} {
+		t.Run(marker, func(t *testing.T) {
+			clone := newLearner(t).clone
+			runs := newCourseFolder(t)
+			write(t, ".", "timetable.md", []byte("| 2A | 50% |\n| exam | 50% |\n"))
+			stderr := captureStderr(t)
+
+			// Set the time, because two writes in quick succession may get the same one.
+			later := time.Now().Add(time.Hour)
+			ctx := &editingContext{t.Context(), func() {
+				if stderr() != "" { // grading has begun
+					write(t, "points", marker, nil)
+					require.NoError(t, os.Chtimes("points/"+marker, later, later))
+				}
+			}}
+			require.NoError(t, run(ctx, clone, io.Discard, strings.Fields(gradeInbox+" -o points/2A.csv")))
+			require.FileExists(t, "points/2A.csv")
+			require.Contains(t, runs(makeGradebook, "book.csv"), "has not written its results")
+			require.Contains(t, string(read(t, ".", "book.csv")), "Ann Lee,held,held,50")
+		})
+	}
+}
+
+// Otherwise a grading that is still running could not tell that another has begun.
+func TestAGradingRewritesAMarkerThatIsAlreadyThere(t *testing.T) {
+	clone := newLearner(t).clone
+	newCourseFolder(t)
+	write(t, "points", "2A.refused.txt", []byte(texts.Marker.EN))
+	earlier := time.Now().Add(-time.Hour)
+	require.NoError(t, os.Chtimes("points/2A.refused.txt", earlier, earlier))
+
+	interruptGrading(t, clone, "-o points/2A.csv")
+	info, err := os.Stat("points/2A.refused.txt")
+	require.NoError(t, err)
+	require.Greater(t, info.ModTime(), earlier.Add(time.Minute))
 }
 
 func TestAnInterruptionWithoutAMarkerPromisesNoHold(t *testing.T) {
