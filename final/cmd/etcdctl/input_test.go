@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"insideetcd/ch08-client/v3rpc/v3rpctest"
+	"insideetcd/final/cmd/etcdctl/console"
 )
 
 // The tests in this file cover what people type or paste. Unless a comment says otherwise, etcdctl 3.4
@@ -87,21 +88,118 @@ func TestAPutWithSurplusWordsIsRefused(t *testing.T) {
 	require.Equal(t, "k\nv\n", prints(t, exitSuccess, "--endpoints", member, "get", "k"))
 }
 
-// A web page may turn the two hyphens of a flag into a dash. 3.4 takes that word as the end of a range, which then
-// includes all later ASCII keys.
+// commandLine returns the arguments that run line on member. Like a shell, it splits the line only at ASCII spaces.
+func commandLine(t *testing.T, member, line string) []string {
+	t.Helper()
+	words, err := console.SplitWords(line)
+	require.NoError(t, err)
+	return append([]string{"--endpoints", member}, words...)
+}
+
+// refuses runs a command that must fail with the given status, and returns its standard error. The command must
+// print nothing to standard output, and must not repeat the word "secret".
+func refuses(t *testing.T, status int, args ...string) string {
+	t.Helper()
+	stderr := outputOf(t, &os.Stderr, func() { require.Empty(t, prints(t, status, args...)) })
+	require.NotContains(t, stderr, "secret")
+	return stderr
+}
+
+// A surplus word may be a flag with a pasted dash, and so contain a password.
+func TestSurplusWordsAreRefusedWithoutBeingPrinted(t *testing.T) {
+	member := v3rpctest.Start(t)
+	at := func(line string) []string { return commandLine(t, member, line) }
+	prints(t, exitSuccess, at("role add r")...)
+	prints(t, exitSuccess, at("role grant-permission r read /x/ /y/ # a note")...)
+	role := prints(t, exitSuccess, at("role get r")...)
+
+	for _, c := range []struct{ line, remedy string }{
+		{"put k v —user=root:secret", "two hyphens"},
+		{"put k v --prev-kv true", "--flag=value"},
+		{"role grant-permission r read /a/ /b/ /c/", "one key or range"},
+		{"role grant-permission r read -- /a/ /b/ /c/", "one key or range"},
+		{"role grant-permission r read /a/ /b/ —user=root:secret", "two hyphens"},
+		{"role revoke-permission r /x/ /y/ /z/", "one key or range"},
+		{"lease grant 10 m", "seconds"},
+		{"lease grant —user=root:secret 10", "two hyphens"},
+	} {
+		t.Run(c.line, func(t *testing.T) {
+			require.Contains(t, refuses(t, exitBadArgs, at(c.line)...), c.remedy)
+		})
+	}
+	typeIn(t, "\nput k v —user=root:secret\n\n\n")
+	require.Contains(t, refuses(t, exitInvalidInput, at("txn")...), "two hyphens")
+
+	require.Empty(t, prints(t, exitSuccess, at("get k")...))
+	require.Equal(t, role, prints(t, exitSuccess, at("role get r")...))
+	require.Equal(t, "found 0 leases\n", prints(t, exitSuccess, at("lease list")...))
+	prints(t, exitSuccess, at("lease grant 600 # a note")...)
+	prints(t, exitSuccess, at("role revoke-permission r /x/ /y/ # a note")...)
+}
+
+func TestTheHintAboutUnusedArgumentsDoesNotPrintThem(t *testing.T) {
+	member := v3rpctest.Start(t)
+	for _, line := range []string{"get a b", "member list", "put k v #"} {
+		stderr := warns(t, exitSuccess, commandLine(t, member, line+" —user=root:secret")...)
+		assert.Contains(t, stderr, "unused arguments", line)
+		assert.NotContains(t, stderr, "secret", line)
+	}
+}
+
+// If T is not set, "$T" "${T}0" is a range that includes every key that begins with a slash. 3.4 accepts it.
+func TestARangeWithAnEmptyKeyIsNotGranted(t *testing.T) {
+	member := v3rpctest.Start(t)
+	at := func(line string) []string { return commandLine(t, member, line) }
+	prints(t, exitSuccess, at("role add r")...)
+	role := prints(t, exitSuccess, at("role get r")...)
+
+	for _, keys := range []string{`"" 0`, `-- "" 0`, `"" secret`} {
+		require.Contains(t, refuses(t, exitBadArgs, at("role grant-permission r readwrite "+keys)...), `"" --prefix`)
+	}
+	require.Equal(t, role, prints(t, exitSuccess, at("role get r")...))
+
+	// The first step grants the range that an empty KEY stands for, which a shell could not pass.
+	for _, step := range []struct{ grant, revoke string }{
+		{`"\x00" 0`, `"" 0`},
+		{`"" --prefix`, `"" --prefix`},
+		{`"" --from-key`, `"" --from-key`},
+		{`"" ""`, `""`},
+	} {
+		prints(t, exitSuccess, at("role grant-permission r read "+step.grant)...)
+		prints(t, exitSuccess, at("role revoke-permission r "+step.revoke)...)
+		require.Equal(t, role, prints(t, exitSuccess, at("role get r")...), step.grant)
+	}
+}
+
+// A web page may turn the two hyphens of a flag into a dash, or put a special character before them. 3.4 takes that
+// word, or a "true" after a boolean flag, as one end of a range, which then includes unrelated keys.
 func TestAFlagWithAPastedDashIsNotARangeEnd(t *testing.T) {
 	member := v3rpctest.Start(t)
-	at := func(line string) []string { return append([]string{"--endpoints", member}, strings.Fields(line)...) }
+	at := func(line string) []string { return commandLine(t, member, line) }
 	prints(t, exitSuccess, at("put /users/1 al")...)
 	prints(t, exitSuccess, at("role add r")...)
 	refused := func(status int, line string) {
 		t.Helper()
-		stderr := outputOf(t, &os.Stderr, func() { require.Empty(t, prints(t, status, at(line)...)) })
+		stderr := refuses(t, status, at(line)...)
 		require.Contains(t, stderr, "two hyphens")
-		require.NotContains(t, stderr, "secret")
+		require.Contains(t, stderr, "--flag=true")
 	}
 
 	for _, line := range []string{
+		"del —prefix 缓存/",
+		"del —prefix -- 缓存/",
+		"del /cache/ \u00a0--prefix",
+		"del /cache/ \u3000--prefix",
+		"del /cache/ \u200b--prefix",
+		"del /cache/ “--prefix”",
+		"del “my key”",
+		"del /cache/1 --prev-kv true",
+		"del --prev-kv FALSE users",
+		"get /cache/1 --keys-only True",
+		"get —user=root:secret /cache/",
+		"role grant-permission r read —prefix /cache/",
+		"role grant-permission r read /cache/ \ufeff--prefix",
+		"role grant-permission r read /cache/ true",
 		"del /cache/ —prefix",
 		"del /cache/ －－prefix",
 		"del --prev-kv /cache/ −prefix",
@@ -118,6 +216,7 @@ func TestAFlagWithAPastedDashIsNotARangeEnd(t *testing.T) {
 	}
 	for _, request := range []string{
 		"del /cache/ —prefix", `d /cache/ "—prefix"`, "get /cache/ '—prefix' # a note", "get a —user root:secret",
+		"del —prefix 缓存/", "de /cache/ \u00a0--prefix", "del /cache/1 --prev-kv true", "g --keys-only false z",
 	} {
 		typeIn(t, "\nput /users/1 bo\n"+request+"\n\n\n")
 		refused(exitInvalidInput, "txn")
@@ -131,10 +230,16 @@ func TestKeysAndValuesMayBeginWithADash(t *testing.T) {
 	for _, step := range []struct{ line, input, want string }{
 		{line: "put —a —Shakespeare", want: "OK"},
 		{line: "get —a", want: "—Shakespeare"},
-		{line: "get —a 中—", want: "—Shakespeare"},
+		{line: "get a 中—", want: "—Shakespeare"},
 		{line: "get + - --count-only", want: "0"},
 		{line: "get --keys-only -- —a —b", want: "—a"},
-		{line: "get —a -- —b", want: "—Shakespeare"},
+		{line: "get a -- —b", want: "—Shakespeare"},
+		{line: "put true false", want: "OK"},
+		{line: "get true --keys-only=true", want: "true"},
+		{line: "get trud truer", want: "false"},
+		{line: "del -- true “", want: "2"},
+		{line: "txn", input: "\np —a true\nget —a\n\n\n", want: "—a\ntrue"},
+		{line: "txn", input: "\npu false —Jonson\nget false\n\n\n", want: "false\n—Jonson"},
 		{line: "txn", input: "\nput —a —Marlowe\nget -- —a —b\n\n\n", want: "—a\n—Marlowe"},
 		{line: "del -- —a —b", want: "1"},
 		{line: "role add r", want: "created"},
@@ -199,7 +304,7 @@ func TestWhiteSpaceAroundAPasswordIsIgnored(t *testing.T) {
 	}{
 		{" a b \r\na b", true, "a b"},
 		{"a\r\n", false, "a"},
-		{" a\tb", false, "a"},
+		{" a\t", false, "a"},
 		{"\na\n", false, ""},
 	} {
 		typeIn(t, c.input)

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"insideetcd/ch08-client/clientv3"
+	"insideetcd/final/cmd/etcdctl/console"
 )
 
 // The get, put and del commands can also appear inside a transaction (see parseOp). Each of them
@@ -216,43 +217,55 @@ func (f *putFlags) op(args []string, stdin io.Reader) (clientv3.Op, error) {
 
 var errPutArgs = badArgs("put command needs 1 argument and input from stdin or 2 arguments")
 
-// checkSurplus returns an error if a request has more than two arguments, unless the rest is a note that
-// begins with #. Dropping the rest, as etcd does, would store only the beginning of a value.
-func checkSurplus(_ *cobra.Command, args []string) error {
-	if len(args) <= 2 || strings.HasPrefix(args[2], "#") {
+// checkSurplus refuses a third argument of a request. Dropping it, as etcd does, would store only the beginning
+// of a value.
+var checkSurplus = refuseSurplus(2,
+	`quote a key or value that contains spaces, as in put k "hello world" or put k '{"port": 80}'`)
+
+// checkRange returns an error if fs has a KEY at index i and a RANGE_END after it, and one of the two looks like
+// part of a flag. Such a range would include unrelated keys. Arguments that follow "--" are not checked. The
+// error leaves out the argument, because a flag may contain a password.
+func checkRange(fs *pflag.FlagSet, i int) error {
+	if fs.NArg() < i+2 {
 		return nil
 	}
-	return badArgs(`unexpected argument %q: quote a key or value that contains spaces, `+
-		`as in put k "hello world" or put k '{"port": 80}'`, args[2])
+
+	dash := fs.ArgsLenAtDash()
+	for _, end := range []int{i, i + 1} {
+		if (dash < 0 || end < dash) && looksLikeFlag(fs.Arg(end)) {
+			return badArgs("KEY or RANGE_END is true or false, or begins with a non-ASCII dash, space, quote or " +
+				"invisible character: if you mean a flag, retype it with two hyphens, as --flag or --flag=true; " +
+				"if you mean a key, put -- after all flags and before the keys")
+		}
+	}
+	return nil
 }
 
-// checkRangeEnd returns an error if argument i of fs, which is a RANGE_END, begins with a non-ASCII dash and does
-// not follow "--". A web page may turn the two hyphens of a flag into such a dash, and the range would then
-// include all later ASCII keys. The error leaves out the argument, because a flag may contain a password.
-func checkRangeEnd(fs *pflag.FlagSet, i int) error {
-	if n := fs.ArgsLenAtDash(); 0 <= n && n <= i {
-		return nil
-	}
-	first, _ := utf8.DecodeRuneInString(fs.Arg(i))
-	if first <= unicode.MaxASCII || !unicode.Is(unicode.Dash, first) {
-		return nil
-	}
-	return badArgs("RANGE_END begins with a non-ASCII dash: if you mean a flag, type two hyphens; " +
-		"if you mean a key, put -- after all flags and before the keys")
+// looksLikeFlag reports whether word may have been meant as a flag, or as the value of a boolean flag. A web page
+// may turn the two hyphens of a flag into a dash, or put a character before them that a shell does not take as a space.
+func looksLikeFlag(word string) bool {
+	first, _ := utf8.DecodeRuneInString(word)
+	isDash := first > unicode.MaxASCII && unicode.Is(unicode.Dash, first)
+	return isDash || console.IsSpecial(first) || strings.EqualFold(word, "true") || strings.EqualFold(word, "false")
 }
 
-// rangeEndAt returns an argument validator that applies checkRangeEnd to argument i. Commands run it as
+// rangeAt returns an argument validator that applies checkRange to the KEY at index i. Commands run it as
 // their PreRunE, because after an error from Args, cobra would print the help page to standard output.
-func rangeEndAt(i int) cobra.PositionalArgs {
-	return func(cmd *cobra.Command, _ []string) error { return checkRangeEnd(cmd.Flags(), i) }
+func rangeAt(i int) cobra.PositionalArgs {
+	return func(cmd *cobra.Command, _ []string) error { return checkRange(cmd.Flags(), i) }
 }
+
+// rangeHelp explains checkRange on the help page of a command.
+const rangeHelp = `In a range, a KEY or RANGE_END that looks like part of a flag has to follow '--'. That applies to
+true and false, and to a word that begins with a non-ASCII dash, space, quote or invisible character.`
 
 func (c *ctl) getCommand() *cobra.Command {
 	var f getFlags
 	cmd := &cobra.Command{
 		Use:     "get KEY [RANGE_END]",
 		Short:   "Read one key, or all keys from KEY up to but not including RANGE_END",
-		PreRunE: cobra.MatchAll(rangeEndAt(1), c.maxArgs(2)),
+		Long:    rangeHelp,
+		PreRunE: cobra.MatchAll(rangeAt(0), c.maxArgs(2)),
 		RunE: func(_ *cobra.Command, args []string) error {
 			op, err := f.op(args)
 			if err != nil {
@@ -285,12 +298,12 @@ func (c *ctl) putCommand() *cobra.Command {
 	var f putFlags
 	cmd := &cobra.Command{
 		Use:   "put KEY [VALUE]",
-		Args:  cobra.MatchAll(checkSurplus, c.maxArgs(2)),
 		Short: "Write a value to a key, creating the key if necessary",
 		Long: `If you leave out VALUE, all of standard input becomes the value.
 A key or value that begins with '-' looks like a flag, so write it after '--':
 
 $ etcdctl put -- temperature -5`,
+		PreRunE: cobra.MatchAll(checkSurplus, c.maxArgs(2)),
 		RunE: func(_ *cobra.Command, args []string) error {
 			op, err := f.op(args, os.Stdin)
 			if err != nil {
@@ -312,7 +325,8 @@ func (c *ctl) delCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "del KEY [RANGE_END]",
 		Short:   "Delete one key, or all keys from KEY up to but not including RANGE_END",
-		PreRunE: rangeEndAt(1),
+		Long:    rangeHelp,
+		PreRunE: rangeAt(0),
 		RunE: func(_ *cobra.Command, args []string) error {
 			op, err := f.op(args)
 			if err != nil {

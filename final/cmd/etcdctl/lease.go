@@ -33,9 +33,9 @@ func parseLease(args []string, usage string) (clientv3.LeaseID, error) {
 
 func (c *ctl) leaseGrant() *cobra.Command {
 	return &cobra.Command{
-		Use:   "grant SECONDS",
-		Args:  c.maxArgs(1),
-		Short: "Create a lease that expires unless it is renewed in time, and print its ID",
+		Use:     "grant SECONDS",
+		Short:   "Create a lease that expires unless it is renewed in time, and print its ID",
+		PreRunE: refuseSurplus(1, "give the TTL in seconds and without a unit, as in lease grant 600"),
 		RunE: func(_ *cobra.Command, args []string) error {
 			if len(args) == 0 {
 				return badArgs("lease grant command needs TTL argument")

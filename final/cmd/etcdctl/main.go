@@ -21,8 +21,14 @@
 //   - An error may be followed by lines that begin with "hint: ". They are left out if the output
 //     format is meant for programs.
 //   - A txn can compare leases, and an unknown operator causes an error instead of a panic.
-//   - In get, del and role grant-permission, a RANGE_END that begins with a non-ASCII dash is an error,
-//     unless it follows "--".
+//   - In get, del and role grant-permission, it is an error if either end of a range looks like part of a
+//     flag, such as "—prefix" or "true", unless it follows "--".
+//   - Surplus arguments are an error in put, in a txn, and when a permission is granted or revoked. So is
+//     granting a range whose KEY is empty.
+//   - No command sets an empty password, or takes only the first word of a line as the password.
+//   - With the v2 API, backup and the commands that change a key or a directory refuse surplus arguments,
+//     and set and rm refuse a condition that is empty or 0. Flags without a value may come between the
+//     arguments, and exec-watch accepts KEY -- PROGRAM.
 //   - The alarm commands support -w fields.
 //   - An environment variable whose value is invalid for its flag causes a warning or an error.
 //   - The --debug flag does not print passwords.
@@ -173,13 +179,26 @@ func group(use, short string, subcommands ...*cobra.Command) *cobra.Command {
 
 // maxArgs returns an argument validator that prints a hint if there are more than n arguments. Extra
 // arguments usually mean that the user forgot to quote a value, or gave an endpoint as an argument.
-// They are not an error, because etcdctl 3.4 ignores them and scripts may depend on that.
+// They are not an error, because etcdctl 3.4 ignores them and scripts may depend on that. The hint does
+// not repeat them, because a mistyped flag may contain a password.
 func (c *ctl) maxArgs(n int) cobra.PositionalArgs {
 	return func(_ *cobra.Command, args []string) error {
 		if len(args) > n {
-			c.hint("unused arguments: %q (quote a value that contains spaces; select members with --endpoints)",
-				args[n:])
+			c.hint("unused arguments: this command takes at most %d (quote a value that contains spaces; "+
+				"select members with --endpoints; begin a flag with two hyphens)", n)
 		}
 		return nil
+	}
+}
+
+// refuseSurplus is like [ctl.maxArgs], but for commands that would make the wrong change if they dropped an
+// argument. Its validator returns an error with the given advice, unless the extra arguments are a note that
+// begins with #. Like [rangeAt], it has to run as a command's PreRunE.
+func refuseSurplus(n int, advice string) cobra.PositionalArgs {
+	return func(_ *cobra.Command, args []string) error {
+		if len(args) <= n || strings.HasPrefix(args[n], "#") {
+			return nil
+		}
+		return badArgs("too many arguments: %s; type a flag with two hyphens, as --flag or --flag=value", advice)
 	}
 }

@@ -71,13 +71,15 @@ func (c *ctl) roleGet() *cobra.Command {
 	}
 }
 
+const oneRangeAdvice = "name one key or range per command, and quote a key that contains spaces"
+
 func (c *ctl) roleGrantPermission() *cobra.Command {
 	var keys permFlags
 	grant := &cobra.Command{
 		Use:     "grant-permission ROLE TYPE KEY [RANGE_END]",
 		Short:   "Allow a role to read or write one or more keys",
-		Long:    "TYPE is read, write or readwrite.",
-		PreRunE: rangeEndAt(3),
+		Long:    "TYPE is read, write or readwrite. With a RANGE_END, KEY must not be empty.\n" + rangeHelp,
+		PreRunE: cobra.MatchAll(rangeAt(2), refuseSurplus(4, oneRangeAdvice)),
 		RunE: func(_ *cobra.Command, args []string) error {
 			if len(args) < 3 {
 				return badArgs("role grant command requires role name, permission type, and key [endkey] as its argument")
@@ -89,6 +91,11 @@ func (c *ctl) roleGrantPermission() *cobra.Command {
 			key, end, err := keys.interval(args[2:])
 			if err != nil {
 				return err
+			}
+			// If the variable T is not set, "$T" "${T}0" would include every key that begins with a slash.
+			if len(args) > 3 && args[2] == "" && end != "" {
+				return badArgs(`KEY is empty, so the range would include every key before RANGE_END: ` +
+					`name the first key of the range, or grant all keys with "" --prefix`)
 			}
 
 			return c.withClient(func(ctx context.Context, client *clientv3.Client) error {
@@ -107,9 +114,10 @@ func (c *ctl) roleGrantPermission() *cobra.Command {
 func (c *ctl) roleRevokePermission() *cobra.Command {
 	var keys permFlags
 	revoke := &cobra.Command{
-		Use:   "revoke-permission ROLE KEY [RANGE_END]",
-		Short: "Take a permission away from a role",
-		Long:  "Name the permission with the same KEY, RANGE_END and flags that were used to grant it.",
+		Use:     "revoke-permission ROLE KEY [RANGE_END]",
+		Short:   "Take a permission away from a role",
+		Long:    "Name the permission with the same KEY, RANGE_END and flags that were used to grant it.",
+		PreRunE: refuseSurplus(3, oneRangeAdvice),
 		RunE: func(_ *cobra.Command, args []string) error {
 			if len(args) < 2 {
 				return badArgs("role revoke-permission command requires role name and key [endkey] as its argument")

@@ -144,7 +144,7 @@ func parseOp(line string) (op clientv3.Op, err error) {
 		return op, failf(exitInvalidInput, "invalid txn request: %s", line)
 	}
 	isPut := strings.HasPrefix("put", words[0])
-	if err := checkRangeEnd(fs, 1); err != nil && !isPut {
+	if err := checkRange(fs, 0); err != nil && !isPut {
 		return op, fail(exitInvalidInput, err)
 	}
 	if err := checkSurplus(nil, fs.Args()); err != nil {

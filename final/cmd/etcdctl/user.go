@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"crypto/rand"
 	"fmt"
 	"strings"
 
@@ -29,7 +30,7 @@ func (c *ctl) userCommand() *cobra.Command {
 		c.userAdd(), c.userDelete(), c.userGet(), list, c.userPasswd(), c.userGrantRole(), c.userRevokeRole())
 }
 
-const interactiveUsage = "ask for the password twice; if false, read it once from standard input"
+const interactiveUsage = "ask for the password twice; if false, read it as a single word from standard input"
 
 func (c *ctl) userAdd() *cobra.Command {
 	var interactive, noPassword bool
@@ -37,7 +38,9 @@ func (c *ctl) userAdd() *cobra.Command {
 	add := &cobra.Command{
 		Use:   "add USER[:PASSWORD]",
 		Short: "Create a user, who starts out with no roles",
-		Long:  "If neither the argument nor a flag supplies the password, etcdctl asks for it.",
+		Long: `If neither the argument nor a flag supplies the password, etcdctl asks for it.
+If the argument or --interactive=false supplies an empty password, the user gets a random one that is not
+printed, and can log in only with a certificate until you run "user passwd". For root, that is an error.`,
 		RunE: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 {
 				return badArgs("user add command requires user name as its argument")
@@ -46,11 +49,26 @@ func (c *ctl) userAdd() *cobra.Command {
 			if err != nil {
 				return err
 			}
+
+			// Anybody could sign in with an empty password. Scripts add users for certificates in this way,
+			// so the command has to succeed. With NoPassword, a password that is set later would never work.
+			useRandom := password == "" && !noPassword
+			if useRandom {
+				if name == "root" {
+					return badArgs("empty password: give root a password, " +
+						"or use --no-password if root logs in only with a certificate")
+				}
+				password = rand.Text()
+			}
+
 			return c.withClient(func(ctx context.Context, client *clientv3.Client) error {
 				opts := &clientv3.UserAddOptions{NoPassword: noPassword}
 				r, err := client.UserAddWithOptions(ctx, name, password, opts)
 				if err != nil {
 					return err
+				}
+				if useRandom {
+					c.hint("the password was empty, so a random one was set; to choose one: etcdctl user passwd NAME")
 				}
 				return c.display.Changed("User "+name+" created", (*pb.AuthUserAddResponse)(r))
 			})
@@ -82,14 +100,15 @@ func newUser(arg, given string, noPassword, interactive bool) (name, password st
 }
 
 // newPassword asks for a new password twice, and checks that both answers match. If interactive is
-// false, it instead returns the first word of a line on standard input, or "" if there is none.
+// false, it instead returns the only word of a line on standard input, or "" if there is none.
 func newPassword(user string, interactive bool) (string, error) {
 	if !interactive {
-		words := strings.Fields(console.ReadLine())
-		if len(words) == 0 {
-			return "", nil
+		line := strings.TrimSpace(console.ReadLine())
+		if len(strings.Fields(line)) > 1 {
+			return "", badArgs("the password has more than one word: " +
+				"to set one that contains spaces, leave out --interactive=false and enter it twice")
 		}
-		return words[0], nil
+		return line, nil
 	}
 
 	first, err := console.AskHidden("Password of " + user + ": ")
@@ -165,7 +184,7 @@ func (c *ctl) userPasswd() *cobra.Command {
 	var interactive bool
 	passwd := &cobra.Command{
 		Use:   "passwd USER",
-		Short: "Set a new password for a user",
+		Short: "Set a new, non-empty password for a user",
 		RunE: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 {
 				return badArgs("user passwd command requires user name as its argument")
@@ -173,6 +192,9 @@ func (c *ctl) userPasswd() *cobra.Command {
 			password, err := newPassword(args[0], interactive)
 			if err != nil {
 				return err
+			}
+			if password == "" {
+				return badArgs("empty password: write the new password on the first line of standard input")
 			}
 			return c.withClient(func(ctx context.Context, client *clientv3.Client) error {
 				r, err := client.UserChangePassword(ctx, args[0], password)

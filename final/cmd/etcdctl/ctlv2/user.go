@@ -116,6 +116,9 @@ func (c *ctl) userPasswd() *command {
 			if err != nil {
 				return err
 			}
+			if password == "" {
+				return errors.New("empty password: run the command again, and enter the new password")
+			}
 
 			// Start the timeout only now, because typing the password may have taken a while.
 			ctx, cancel := c.context()
