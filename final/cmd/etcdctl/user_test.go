@@ -70,7 +70,8 @@ func TestAPasswordIsNotChangedToAnEmptyOne(t *testing.T) {
 	asRoot, signIn := startWithAuth(t)
 	for _, input := range []string{"", " \r\n", "\nsecret\n"} {
 		typeIn(t, input)
-		require.Contains(t, refuses(t, exitBadArgs, asRoot("user passwd root --interactive=false")...), "empty password")
+		stderr := refuses(t, exitBadArgs, asRoot("user passwd root --interactive=false")...)
+		require.Contains(t, stderr, "empty password")
 	}
 	require.NoError(t, signIn("root", "pw"))
 }
