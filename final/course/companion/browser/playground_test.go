@@ -175,6 +175,32 @@ func TestAnItemOfAMenuNeverBecomesAnother(t *testing.T) {
 	}
 }
 
+// checkLogsHaveRoom checks that each log is at least 18 pixels high, and that scrolling reveals the last log and the
+// controls below it.
+func (b *tab) checkLogsHaveRoom(name any) {
+	b.t.Helper()
+	b.waitFor(`$("[data-log=S2]") && %s`, isDrawnAtItsSize)
+	height := eval[float64](b, `$("[data-log=S2]").getScreenCTM().f - $("[data-log=S1]").getScreenCTM().f`)
+	assert.Greater(b.t, height, 17.99, "the height of a log: %v", name)
+
+	eval[any](b, `scrollTo(0, document.documentElement.scrollHeight)`)
+	assert.True(b.t, eval[bool](b, `(controls => controls.top >= $(".stage").getBoundingClientRect().bottom &&
+		controls.bottom <= innerHeight)($(".pane > .transport").getBoundingClientRect())`), "the controls: %v", name)
+}
+
+func TestALowWindowScrollsInsteadOfCrushingTheLogs(t *testing.T) {
+	b := newTab(t, pages)
+	for _, nodes := range []string{"7", "9"} {
+		b.open("/en/playground?step=60&nodes=" + nodes)
+		b.waitStep(60)
+		for _, s := range []screen{lowLaptop, small, landscape, {568, 320}} {
+			b.use(s)
+			b.waitFor(`innerWidth === %d`, s.width)
+			b.checkLogsHaveRoom([]any{nodes, s})
+		}
+	}
+}
+
 // A laptop has no room for most explanations, but two leaders would look like a bug without theirs.
 func TestALaptopExplainsTwoLeaders(t *testing.T) {
 	const (

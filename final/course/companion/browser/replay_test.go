@@ -107,14 +107,26 @@ func TestAReplayWrapsALongValue(t *testing.T) {
 }
 
 // The details end with the node's actual response. A phone scrolls the whole page, so it has no need to hide that.
-func TestAReplayOnAPhoneShowsLongDetailsInFull(t *testing.T) {
+// On a laptop, these details take eight lines, and the page scrolls to keep the five logs apart.
+func TestAReplayScrollsToMakeRoomForLongDetails(t *testing.T) {
 	replay := readReplay(t)
 	replay.Start = slices.IndexFunc(replay.Steps, func(s record.Step) bool { return s.Broken != 0 })
 	replay.Steps[replay.Start].Story = record.Text(len(replay.Texts))
-	replay.Texts = append(replay.Texts, lang.Text{EN: strings.Repeat(`{"key":"a","value":"v1(1100 dots)"},`, 15)})
+	replay.Texts = append(replay.Texts, lang.Text{EN: strings.Repeat(`{"key":"a","value":"v1(1100 dots)"},`, 30)})
 
 	b := openReplay(t, replay)
 	b.use(small)
 	b.waitFor(`innerWidth === %d`, small.width)
 	assert.Zero(t, eval[int](b, `Math.max(...$$(".words, .words > p").map(e => e.scrollHeight - e.clientHeight))`))
+
+	b.use(lowLaptop)
+	b.waitFor(`innerWidth === %d`, lowLaptop.width)
+	b.checkLogsHaveRoom(lowLaptop)
+
+	// The step before has no details, but the button must stay under the pointer.
+	const buttonTop = `$("#previous").getBoundingClientRect().top`
+	before := eval[float64](b, buttonTop)
+	b.click("#previous")
+	b.waitStep(replay.Start - 1)
+	assert.InDelta(t, before, eval[float64](b, buttonTop), 1)
 }
