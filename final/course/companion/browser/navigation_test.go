@@ -161,12 +161,13 @@ func TestTheFirstSearchResultIsTheRightOne(t *testing.T) {
 	}
 }
 
-// The lines are from the logs of etcd 3.4.23 and of this project's server.
+// The lines are from the logs of etcd 3.4.23 and of this project's server, and from the output of etcdctl.
 func TestALineOfALogFindsItsAnswer(t *testing.T) {
 	const (
 		refused  = "dial tcp 127.0.0.1:2380: connect: connection refused"
 		peerDown = "became inactive"
 		noSpace  = "database space exceeded"
+		corrupt  = "corrupt cluster"
 		tooFew   = "a member: too few of the others are connected"
 		slowRead = "agreement among raft nodes"
 		trace    = `{"level":"info","caller":"traceutil/trace.go:171","msg":"trace[7] range","duration":"603ms","steps":[`
@@ -199,6 +200,15 @@ func TestALineOfALogFindsItsAnswer(t *testing.T) {
 		`level=WARN msg="` + full + `" quota-bytes=2000000`:                       noSpace,
 		`{"level":"warn","msg":"alarm raised","alarm":"NOSPACE","member":"97db"}`: noSpace,
 		`level=WARN msg="alarm raised" alarm=NOSPACE member=97db309ed0371eb8`:     noSpace,
+
+		"memberID:1 alarm:NOSPACE":                              noSpace,
+		"memberID:10276657743932975437 alarm:NOSPACE ":          noSpace,
+		`{"health":"false","reason":"ALARM NOSPACE"}`:           noSpace,
+		"Active Alarm(s): NOSPACE":                              noSpace,
+		"127.0.0.1:2379 is unhealthy: Active Alarm(s): NOSPACE": noSpace,
+
+		"memberID:10276657743932975437 alarm:CORRUPT ":                                     corrupt,
+		"127.0.0.1:2379 is unhealthy: failed to commit proposal: Active Alarm(s): CORRUPT": corrupt,
 
 		`{"level":"warn","msg":"refused to add ` + tooFew + `","voters":3}`:    "unhealthy cluster",
 		`level=WARN msg="refused to add ` + tooFew + `" voters=3 connected=2`:  "unhealthy cluster",
