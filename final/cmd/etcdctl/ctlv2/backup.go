@@ -70,7 +70,7 @@ func (c *ctl) backupCommand() *command {
 	cmd.flags.StringVar(&b.backupDir, "backup-dir", "", "data directory to create")
 	cmd.flags.StringVar(&b.backupWALDir, "backup-wal-dir", "", "where to put the log, if not in --backup-dir")
 	cmd.flags.BoolVar(&b.withV3, "with-v3", false, "also copy the keys of the v3 API; the member must be stopped")
-	return cmd
+	return cmd.strict(0)
 }
 
 var quiet = slog.New(slog.DiscardHandler)

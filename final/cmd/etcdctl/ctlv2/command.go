@@ -18,6 +18,9 @@ type command struct {
 	run      func(args []string) error
 	commands []*command
 
+	// keepsSeparator is set if run needs to see a "--" that follows an argument.
+	keepsSeparator bool
+
 	// before is an optional function that is called once a group's flags have been parsed. The function returns
 	// true if it has handled the whole command line, for example by printing the version for --version.
 	before func() (done bool)
@@ -51,7 +54,7 @@ func (c *command) execute(path string, words []string) error {
 }
 
 func (c *command) parseAndRun(path string, words []string) error {
-	if err := c.flags.Parse(flagsFirst(c.flags, words)); err != nil {
+	if err := c.flags.Parse(c.flagsFirst(words)); err != nil {
 		return c.usageError(path, "Incorrect Usage: ", err)
 	}
 	return c.run(c.flags.Args())

@@ -1,5 +1,6 @@
 // Package ctlv2 implements the commands that etcdctl offers when ETCDCTL_API=2 is set. They use the
 // v2 API and have the same flags, output and exit codes as in etcdctl 3.4, so old scripts still work.
+// Unlike in 3.4, a command that changes a key or makes a backup refuses words that it would ignore.
 //
 // Every command goes through the same steps. The code in command.go finds the command, and flags.go
 // reorders its arguments so that package flag can parse them. The command then gets a client from

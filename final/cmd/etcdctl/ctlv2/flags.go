@@ -1,6 +1,7 @@
 package ctlv2
 
 import (
+	"errors"
 	"flag"
 	"io"
 	"slices"
@@ -23,28 +24,34 @@ func alias(flags *flag.FlagSet, short, long string) {
 	flags.Var(flags.Lookup(long).Value, short, "short for -"+long)
 }
 
-// flagsFirst reorders words so that the flags come before the arguments, as package flag requires.
-// It follows the rules of etcdctl 3.4:
+// flagsFirst reorders words so that the flags come before the arguments, as package flag requires:
 //
-//	command line             result
-//	set k v --ttl 5          --ttl 5 k v
-//	set k -5                 k -5          An unknown flag is treated as an argument.
-//	exec-watch -r k -- ls    -r k -- ls    The word after a flag moves with it, even after a boolean.
-//	exec-watch k -- ls       -- k ls       A -- moves in front of the arguments that are left.
-//
-// The last two rules affect which argument exec-watch takes as its key (see keyAndProgram).
-func flagsFirst(known *flag.FlagSet, words []string) []string {
+//	command line          result
+//	set k v --ttl 5       --ttl 5 k v       A flag moves together with its value.
+//	mk k --in-order v     --in-order k v    A boolean flag moves alone.
+//	set k -5              k -5              An unknown flag is treated as an argument.
+//	set k -- --ttl        -- k --ttl        A -- moves in front of the arguments.
+//	exec-watch k -- ls    -- k -- ls        It also stays in place if c.keepsSeparator is set.
+func (c *command) flagsFirst(words []string) []string {
 	var flags, args []string
-	afterFlag := false
+	needsValue := false
 	for i, word := range words {
+		name, dash := strings.CutPrefix(word, "-")
+		name, _, hasValue := strings.Cut(strings.TrimPrefix(name, "-"), "=")
+		known := c.flags.Lookup(name)
+
 		switch {
-		case isFlag(known, word):
+		case needsValue, dash && (name == "h" || name == "help"):
 			flags = append(flags, word)
-			afterFlag = !strings.Contains(word, "=")
-		case afterFlag:
+			needsValue = false
+		case dash && known != nil:
 			flags = append(flags, word)
-			afterFlag = false
+			_, isBool := known.Value.(interface{ IsBoolFlag() bool })
+			needsValue = !isBool && !hasValue
 		case word == "--":
+			if c.keepsSeparator && len(args) > 0 {
+				args = append(args, word)
+			}
 			return slices.Concat(flags, []string{"--"}, args, words[i+1:])
 		default:
 			args = append(args, word)
@@ -53,9 +60,35 @@ func flagsFirst(known *flag.FlagSet, words []string) []string {
 	return append(flags, args...)
 }
 
-func isFlag(known *flag.FlagSet, word string) bool {
-	name, dash := strings.CutPrefix(word, "-")
-	name, _, _ = strings.Cut(strings.TrimPrefix(name, "-"), "=")
-	isHelp := name == "h" || name == "help"
-	return dash && (isHelp || known.Lookup(name) != nil)
+// conditionFlags are the flags that make set or rm depend on what is stored.
+var conditionFlags = []string{"swap-with-value", "swap-with-index", "with-value", "with-index"}
+
+// strict makes c refuse more than maxArgs arguments, or a condition that is empty or 0, and returns c. It is meant for
+// commands that write. Etcdctl 3.4 ignores such an argument or condition, and so "rm k --dry-run" deletes k.
+func (c *command) strict(maxArgs int) *command {
+	run := c.run
+	c.run = func(args []string) (err error) {
+		c.flags.Visit(func(f *flag.Flag) {
+			if slices.Contains(conditionFlags, f.Name) && f.Value.String() == f.DefValue {
+				err = errEmptyCondition
+			}
+		})
+		if len(args) > maxArgs {
+			err = errSurplus
+		}
+		if err != nil {
+			return fail(exitError, err)
+		}
+		return run(args)
+	}
+	return c
 }
+
+// These errors quote no argument, because an argument may be a password.
+var (
+	errSurplus = errors.New("too many arguments: put quotes around text with spaces, " +
+		"check the spelling of flags (-h lists them), and write a boolean as --flag=false")
+	errEmptyCondition = errors.New("an empty value or the index 0 cannot be a condition: " +
+		`use mk to create a key only if it is missing, or compare the index that "etcdctl -o extended get KEY" shows ` +
+		"as Modified-Index")
+)

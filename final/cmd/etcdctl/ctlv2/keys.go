@@ -141,7 +141,7 @@ func (c *ctl) valueCommand(name, short string, store storeFunc) *command {
 			return c.printResult(store(ctx, keys, key, value, seconds(ttl)))
 		})
 	cmd.flags.IntVar(&ttl, "ttl", 0, "seconds until the key expires (0 means never)")
-	return cmd
+	return cmd.strict(2)
 }
 
 func (c *ctl) setCommand() *command {
@@ -153,8 +153,8 @@ func (c *ctl) setCommand() *command {
 			o.PrevIndex = uint64(index)
 			return keys.Set(ctx, key, value, &o)
 		})
-	cmd.flags.StringVar(&o.PrevValue, "swap-with-value", "", "fail unless the key currently has this value")
-	cmd.flags.IntVar(&index, "swap-with-index", 0, "fail unless the key was last changed at this index")
+	cmd.flags.StringVar(&o.PrevValue, "swap-with-value", "", "fail unless the key has this value (not empty)")
+	cmd.flags.IntVar(&index, "swap-with-index", 0, "fail unless the key was last changed at this index (not 0)")
 	return cmd
 }
 
@@ -199,21 +199,23 @@ func (c *ctl) rmCommand() *command {
 	cmd.flags.BoolVar(&o.Dir, "dir", false, "allow KEY to be an empty directory")
 	cmd.flags.BoolVar(&o.Recursive, "recursive", false, "allow KEY to be a directory, and delete everything in it")
 	alias(cmd.flags, "r", "recursive")
-	cmd.flags.StringVar(&o.PrevValue, "with-value", "", "fail unless the key currently has this value")
-	cmd.flags.IntVar(&index, "with-index", 0, "fail unless the key was last changed at this index")
-	return cmd
+	cmd.flags.StringVar(&o.PrevValue, "with-value", "", "fail unless the key has this value (not empty)")
+	cmd.flags.IntVar(&index, "with-index", 0, "fail unless the key was last changed at this index (not 0)")
+	return cmd.strict(1)
 }
 
 func (c *ctl) mkdirCommand() *command {
-	return c.makeDirectory("mkdir", "create a directory", clientv2.PrevNoExist)
+	return c.makeDirectory("mkdir", "create a directory", clientv2.PrevNoExist).strict(1)
 }
 
 func (c *ctl) setdirCommand() *command {
-	return c.makeDirectory("setdir", "create a directory, replacing any key with that name", clientv2.PrevIgnore)
+	cmd := c.makeDirectory("setdir", "create a directory, replacing any key with that name", clientv2.PrevIgnore)
+	return cmd.strict(1)
 }
 
 func (c *ctl) updatedirCommand() *command {
-	return c.makeDirectory("updatedir", "change the TTL of an existing directory", clientv2.PrevExist)
+	// Etcdctl 3.4 documents this command as "updatedir KEY VALUE", although it ignores the value.
+	return c.makeDirectory("updatedir", "change the TTL of an existing directory", clientv2.PrevExist).strict(2)
 }
 
 // makeDirectory returns the mkdir, setdir or updatedir command. These differ only in the exist
@@ -236,7 +238,7 @@ func (c *ctl) rmdirCommand() *command {
 	return c.keyCommand("rmdir", "KEY", "delete a directory that has nothing in it; also works on a key",
 		func(ctx context.Context, keys clientv2.KeysAPI, key string, _ []string) error {
 			return c.printRemoved(keys.Delete(ctx, key, &clientv2.DeleteOptions{Dir: true}))
-		})
+		}).strict(1)
 }
 
 // printRemoved is like printResult, except that the simple format prints nothing for a directory,

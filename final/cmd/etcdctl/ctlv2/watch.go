@@ -83,11 +83,16 @@ func (c *ctl) execWatchCommand() *command {
 	var w watchOptions
 	cmd := &command{
 		name:  "exec-watch",
-		args:  "PROGRAM [ARGUMENT...] KEY, or: exec-watch -r KEY -- PROGRAM [ARGUMENT...]",
+		args:  "KEY -- PROGRAM [ARGUMENT...], or: exec-watch [options] -- PROGRAM [ARGUMENT...] KEY",
 		short: "run a program whenever a key changes",
 		flags: newFlags(),
+
+		keepsSeparator: true,
 	}
 	cmd.run = func(args []string) error {
+		if slices.Index(args, "--") > 1 {
+			return fail(exitError, errors.New("only KEY and flags may come before --: write exec-watch KEY -- PROGRAM"))
+		}
 		client, err := c.client()
 		if err != nil {
 			return err
@@ -109,14 +114,13 @@ func (c *ctl) execWatchCommand() *command {
 	return cmd
 }
 
-// keyAndProgram splits the arguments of exec-watch into the key to watch and the program to run. The
-// arguments have already been reordered by [flagsFirst]. If they still contain "--", they have the form
-// KEY -- PROGRAM. Otherwise the key comes last.
+// keyAndProgram splits the arguments of exec-watch into the key to watch and the program to run. If the second
+// argument is "--", they have the form KEY -- PROGRAM. Otherwise the key comes last.
 func keyAndProgram(args []string) (key string, program []string) {
 	switch {
 	case len(args) < 2:
 		return "", nil
-	case slices.Contains(args[1:], "--"):
+	case args[1] == "--":
 		return args[0], args[2:]
 	}
 	last := len(args) - 1
