@@ -31,8 +31,14 @@ func TestBadInputIsRejectedAndChangesNothing(t *testing.T) {
 			`put k "1 2`, `put k "1`, `put k '1`, `del "k`, `txn if ver("k") = "1" then put k "a else b`,
 			`put k "1　2`, `put k '1　2`,
 		},
+		"a space may be missing": {
+			`put k="hello world"`, `put k='hello world'`, `put "my key"=1`, `put "k"'1 2'`, `get "k"--prefix`,
+			`txn if ver("k") = "1" then put k="1 2"`, `txn if ver("k") = "0" then get k else put "k"=1`,
+		},
+		"backslash": {`put "C:\dir"=1`},
 		"a transaction has one condition": {
 			"txn", `txn if ver("k") = "1"`, `txn if size("k") = "1" then del k`, `txn if ver("k") = "x" then del k`,
+			`txn if ver("k") = "1"x then del k`, `txn if ver("k"x) = "1" then del k`,
 			`txn if ver("k") = "1" and ver("j") = "1" then del k`, `txn if ver("k") = "1" then del k else watch k`,
 		},
 		"is not supported here": {
@@ -56,6 +62,11 @@ func TestBadInputIsRejectedAndChangesNothing(t *testing.T) {
 			"txn if ver(\"k\") = \"1\" then put k 1\u3000--lease=1",
 			"PUT k 1\u30002", "put k 1\u00852", `put 城市　"New York"`, `put "姓名"　"张三"`, `put z　 1`, `put k 你好　世界`,
 			`del k　 --prefix`, `put -- k　 1`,
+
+			// Quotation marks from outside ASCII, and invisible characters.
+			`put 城市 “北京”`, `put k ‘1’`, `put k 「1」`, `put k ＂1＂`, `put k it’s`, `del “k”`, `get «k»`,
+			"put k\u200b 1", "put k \ufeff1", "del k\u00ad", `txn if ver(“k”) = “1” then del k`,
+			`txn if ver("k") = "1" then put k “1”`, `txn if ver("k") = "0" then get k else put k “1”`,
 
 			// These quotes are a part of a word.
 			`put k “1　2”`, `put k a"1　2"`, `put k val("1　2")`, `put k's 1　2's`, `put "k\\" 1　2"`,

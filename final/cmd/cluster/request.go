@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"unicode"
 
 	"github.com/spf13/pflag"
 
@@ -69,8 +68,8 @@ type request struct {
 // parseRequest parses a line such as "put a 1". It rejects anything that it does not fully understand, because
 // guessing could change a key in a way that the user did not intend. Errors are in the given language.
 func parseRequest(line string, in lang.Language) (request, error) {
-	if hasOtherSpace(withoutQuotedText(line)) {
-		return request{}, errors.New(otherSpace.In(in))
+	if strings.ContainsFunc(withoutQuotedText(line), console.IsSpecial) {
+		return request{}, errors.New(specialCharacter.In(in))
 	}
 	if strings.HasPrefix(line, "txn ") { // its condition does not consist of words
 		return parseTxn(line, in)
@@ -78,8 +77,12 @@ func parseRequest(line string, in lang.Language) (request, error) {
 
 	var r request
 	words, err := console.SplitWords(line)
+	if errors.Is(err, console.ErrMisplacedQuote) {
+		return r, errors.New(misplacedQuote.In(in))
+	}
 	if err != nil {
-		if _, err := console.SplitWords(strings.ReplaceAll(line, `\`, `\\`)); err == nil {
+		_, err := console.SplitWords(strings.ReplaceAll(line, `\`, `\\`))
+		if err == nil || errors.Is(err, console.ErrMisplacedQuote) {
 			return r, errors.New(badEscape.In(in))
 		}
 		return r, errors.New(openQuote.In(in))
@@ -111,12 +114,6 @@ func parseRequest(line string, in lang.Language) (request, error) {
 		return r, fmt.Errorf(badArguments.In(in), r.kind, allowed.usage)
 	}
 	return r, nil
-}
-
-// hasOtherSpace reports whether text contains a space that does not separate words, such as the full-width space of
-// a Chinese input method.
-func hasOtherSpace(text string) bool {
-	return strings.ContainsFunc(text, func(r rune) bool { return r > unicode.MaxASCII && unicode.IsSpace(r) })
 }
 
 // withoutQuotedText returns the parts of a line that are outside quotes. As in [console.SplitWords], a quote counts

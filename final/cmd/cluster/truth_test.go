@@ -133,7 +133,12 @@ func TestQuotedTextStaysText(t *testing.T) {
 	for _, row := range []struct{ line, value string }{
 		{`put a "北京　上海"`, "北京　上海"},
 		{`put a '{"k":"x　y"}'`, `{"k":"x　y"}`},
-		{`put "a"'你好　世界'`, "你好　世界"},
+		{`put "a" '你好　世界'`, "你好　世界"},
+		{`put a "“北京”"`, "“北京”"},
+		{`txn if val("a") = "“北京”" then put a '「上海」'`, "「上海」"},
+		{`put a 《北京》，上海。`, "《北京》，上海。"},
+		{`put a 'k="x y"'`, `k="x y"`},
+		{`txn if ver("a") > "0" then put a 5" else put a 6"`, `5"`},
 		{`put a "\"　\""`, `"　"`},
 		{`txn if val("a") = "\"　\"" then put a '北京　上海'`, "北京　上海"},
 		{`txn if ver("a　b '") > "0" then del a else put a "你好　世界"`, "你好　世界"},

@@ -136,11 +136,19 @@ In scripts (on Windows, write curl.exe):
 		EN: "There is no request %q. A line begins with the request, in lower case. Type help for a list.",
 		ZH: "無法識別%q。每行要以請求的名稱開頭，而且要小寫。輸入help可以看到所有請求。",
 	}
-	otherSpace = lang.Text{
-		EN: "Not sent: there is a full-width or other special space outside quotes. " +
-			"Separate the words with ASCII spaces, " +
-			`or put ASCII quotes (" or ') around the key or value that contains it.`,
-		ZH: `請求沒有送出：引號外有全形空格或其他特殊空格。各個詞之間要用半形空格；如果它是鍵或值的一部分，就給整個鍵或值加上英文引號（"或'）。`,
+	specialCharacter = lang.Text{
+		EN: "Not sent: there is a curly quote, a full-width space, or a similar or invisible character outside " +
+			`ASCII quotes. Separate the words with ASCII spaces, and use ASCII quotes (" or '). ` +
+			`To store such a character, put those around the whole key or value: put k "“hello”"`,
+		ZH: `請求沒有送出：英文引號之外有中文引號、全形空格或不可見字元。各個詞之間要用半形空格，引號要用英文引號（"或'）。` +
+			`如果確實要寫入這類字元，就給整個鍵或值加上英文引號，例如put k "“你好”"。`,
+	}
+	misplacedQuote = lang.Text{
+		EN: "Not sent: a quote is in the middle of a word, so a space may be missing before an opening quote or " +
+			`after a closing one. Write put k "a b". If the quotes belong to a key or value, ` +
+			`enclose all of it in the other kind: put k 'a="b c"'`,
+		ZH: `請求沒有送出：引號和旁邊的字元連在一起，可能漏了空格。鍵和值要用空格隔開，例如put k "a b"。` +
+			`如果引號本身也是內容，就在整個鍵或值外面加上另一種引號，例如put k 'a="b c"'。`,
 	}
 	badFlag = lang.Text{
 		EN: "Not sent: %q is not supported here. Usage: %s %s",
