@@ -139,7 +139,7 @@ In scripts (on Windows, write curl.exe):
 	specialCharacter = lang.Text{
 		EN: "Not sent: there is a curly quote, a full-width space, or a similar or invisible character outside " +
 			`ASCII quotes. Separate the words with ASCII spaces, and use ASCII quotes (" or '). ` +
-			`To store such a character, put those around the whole key or value: put k "“hello”"`,
+			`To store such a character, quote the whole key or value: put k "“hello”"`,
 		ZH: `請求沒有送出：英文引號之外有中文引號、全形空格或不可見字元。各個詞之間要用半形空格，引號要用英文引號（"或'）。` +
 			`如果確實要寫入這類字元，就給整個鍵或值加上英文引號，例如put k "“你好”"。`,
 	}
