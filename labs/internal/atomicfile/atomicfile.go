@@ -25,11 +25,16 @@ func Write(file string, content []byte, perm fs.FileMode) error {
 	return nil
 }
 
+// OldSuffix is added to the name of an outdated file to set it aside.
+const OldSuffix = ".old"
+
 // Replace is like [Write], but needs no access to an existing file, which may be somebody else's. It replaces a
-// symbolic link instead of its target.
+// symbolic link instead of its target. If the file has been set aside, the new one gets the permissions of the old.
 func Replace(file string, content []byte, perm fs.FileMode) error {
-	if info, err := os.Stat(file); err == nil && info.Mode().IsRegular() {
-		return replaceFile(file, content, file, info)
+	for _, original := range []string{file, file + OldSuffix} {
+		if info, err := os.Stat(original); err == nil && info.Mode().IsRegular() {
+			return replaceFile(file, content, original, info)
+		}
 	}
 
 	os.Remove(file) // it may be a link to something other than a file

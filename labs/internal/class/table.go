@@ -197,7 +197,7 @@ func (t Table) WriteFeedback(dir string, in lang.Language) error {
 			continue
 		}
 		file := filepath.Join(dir, row.Student+".txt")
-		if err := os.Rename(file, file+".old"); err != nil && !os.IsNotExist(err) {
+		if err := os.Rename(file, file+atomicfile.OldSuffix); err != nil && !os.IsNotExist(err) {
 			return fmt.Errorf("class: %w", err)
 		}
 	}

@@ -227,17 +227,21 @@ func TestGradesStayInTheirGroup(t *testing.T) {
 }
 
 func TestAReplacedReportKeepsItsPermissions(t *testing.T) {
-	runs := newCourseFolder(t)
-	require.NoError(t, os.Mkdir("inbox/ann", 0o755))
-	write(t, "inbox/ann", "election.go", []byte("not Go, so nothing has to be compiled"))
-	write(t, "elsewhere", "ann.txt", []byte("about an earlier version"))
-	require.NoError(t, os.Chmod("elsewhere/ann.txt", 0o440))
+	for _, report := range []string{"ann.txt", "ann.txt.old"} {
+		t.Run(report, func(t *testing.T) {
+			runs := newCourseFolder(t)
+			require.NoError(t, os.Mkdir("inbox/ann", 0o755))
+			write(t, "inbox/ann", "election.go", []byte("not Go, so nothing has to be compiled"))
+			write(t, "elsewhere", report, []byte("about an earlier version"))
+			require.NoError(t, os.Chmod("elsewhere/"+report, 0o440))
 
-	runs(gradeInbox+" -feedback elsewhere", "2A.csv")
-	require.Contains(t, string(read(t, "elsewhere", "ann.txt")), "0 of 100 points")
-	info, err := os.Stat("elsewhere/ann.txt")
-	require.NoError(t, err)
-	require.EqualValues(t, 0o440, info.Mode())
+			runs(gradeInbox+" -feedback elsewhere", "2A.csv")
+			require.Contains(t, string(read(t, "elsewhere", "ann.txt")), "0 of 100 points")
+			info, err := os.Stat("elsewhere/ann.txt")
+			require.NoError(t, err)
+			require.EqualValues(t, 0o440, info.Mode())
+		})
+	}
 }
 
 // The disk may be too full for the marker's text, but the gradebook only looks at the marker's name.
