@@ -55,7 +55,7 @@ func (m *member) renew(id ID) error {
 	return err
 }
 
-// Before it renews a lease, the primary confirms with a quorum that it is still the leader. A confirmation
+// Before it acknowledges a renewal, the primary confirms with a quorum that it is still the leader. A confirmation
 // stays valid for the extension that was passed to Promote, which is one second here. A new promotion needs a
 // new confirmation.
 func TestLeadershipIsConfirmedOncePerExtend(t *testing.T) {
@@ -77,7 +77,7 @@ func TestLeadershipIsConfirmedOncePerExtend(t *testing.T) {
 	})
 }
 
-// Before it renews a lease, the primary confirms with a quorum that it is still the leader. That takes 100 ms
+// Before it acknowledges a renewal, the primary confirms with a quorum that it is still the leader. That takes 100 ms
 // here, and the result is valid for one second, so 50 concurrent renewals need to ask only once.
 func TestConcurrentRenewalsShareOneConfirmation(t *testing.T) {
 	inBubble(t, Config{}, func(t *testing.T, m *member) {

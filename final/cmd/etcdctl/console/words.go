@@ -19,7 +19,7 @@ func IsSpecial(r rune) bool {
 
 // ErrMisplacedQuote means that quoted text begins or ends in the middle of a word.
 var ErrMisplacedQuote = errors.New("a quote is in the middle of a word: " +
-	"a space may be missing before an opening quote or after a closing one; " +
+	`a space may be missing between a key and its value, so write put k "a b"; ` +
 	`if the quotes belong to a key or value, enclose all of it in the other kind, as in 'a="b c"'`)
 
 // SplitWords splits a line of input into words at white space. A word may be enclosed in double
